@@ -71,9 +71,9 @@ final class LeaseVerification {
           break;
         }
       } catch (StoreRefusedException refused) {
-        // It answers neither question, so the lease's validity must suffice.
-        granted = true;
-        break;
+        handle.requireRemaining(Duration.ZERO);
+        throw lost(
+            "the store has refused to confirm it. " + refused.getMessage(), LossReason.STORE_SAID);
       } catch (StoreUnavailableException unavailable) {
         var _ = Blocking.await(new CompletableFuture<>(), RETRY_NANOS, client.context().time());
       }

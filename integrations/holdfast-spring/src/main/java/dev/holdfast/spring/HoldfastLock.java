@@ -56,8 +56,8 @@ public interface HoldfastLock extends Lock {
    * #isHeldByCurrentThread}, or with the web request, task or message delivery that is running. So
    * do not fence a lock that is meant to expire, such as a cooldown.
    *
-   * <p>It needs {@code holdfast.fencing.template=true} and the guard table. What cannot be fenced
-   * throws {@link LockedDeclarationException} before it writes.
+   * <p>It needs the guard table. What cannot be fenced throws {@link LockedDeclarationException}
+   * before it writes.
    *
    * @return a lock with the same name and mode, not yet acquired
    */

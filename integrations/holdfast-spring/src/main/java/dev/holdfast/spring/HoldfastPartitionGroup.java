@@ -30,7 +30,7 @@ public interface HoldfastPartitionGroup extends PartitionGroup {
    * <p>Once the fence has rejected a worker, its partition is no longer active. When the worker has
    * ended, it is started again with a new lease.
    *
-   * @return the copy, which needs {@code holdfast.fencing.template=true}
+   * @return the copy
    */
   HoldfastPartitionGroup fenced();
 

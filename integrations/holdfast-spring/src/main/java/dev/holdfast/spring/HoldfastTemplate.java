@@ -292,10 +292,7 @@ public class HoldfastTemplate {
       return with(it -> it.client = Objects.requireNonNull(client, "client"));
     }
 
-    /**
-     * {@return this call with {@link Locked#fenced}} Without {@code
-     * holdfast.fencing.template=true}, running it throws {@link LockedDeclarationException}.
-     */
+    /** {@return this call with {@link Locked#fenced}} */
     public Call fenced() {
       return with(it -> it.options.fenced = true);
     }

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.guard.fence.lease.LeaseKey;
 import dev.holdfast.guard.fence.protocol.CallClock;
 import dev.holdfast.guard.fence.protocol.Claim;
 import dev.holdfast.guard.fence.protocol.Fencer;
@@ -36,6 +37,7 @@ public abstract class FencedCall extends Claim {
   private static final int MAX_CAUSES = 16;
 
   final Fencer fencer;
+  final LeaseKey key;
 
   /**
    * This call and the fenced calls that enclose it or have joined the same transaction, oldest
@@ -83,6 +85,7 @@ public abstract class FencedCall extends Claim {
     this.methodName = methodName;
     this.store = store;
     this.fencer = fencer;
+    this.key = new LeaseKey(lease);
 
     this.connections = related == null ? new CallConnections() : related.connections;
     FencedCall suspended = connections.joinedCallOf(lease, exclusive);

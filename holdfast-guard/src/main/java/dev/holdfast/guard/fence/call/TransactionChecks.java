@@ -223,8 +223,18 @@ public final class TransactionChecks {
                 timing == CheckTiming.LOCK_BEFORE_STATEMENT
                     || call.connections.updateWouldDisturbAnother(
                         connection, (FencedCall) claim, dialect);
+        var unfenced = new UnfencedHolders(call, connection.guard.lock());
+        boolean seesEnd =
+            !connection.isBypassed()
+                && (timing == CheckTiming.COMMIT || !opener.mode().commitsUnseen());
         SqlSupplier<Verdict> check =
-            () -> fence.check(transaction.kind(), timing, connection.isReadOnly(), onlyLocks);
+            () ->
+                fence.check(
+                    transaction.kind(),
+                    timing,
+                    connection.isReadOnly(),
+                    onlyLocks,
+                    claims -> unfenced.take(claims, seesEnd));
         call.connections.beforeQuery(true);
         Object found = execute(() -> ThreadCalls.callUnfenced(check));
         // With the rows locked, this rejects a holder whose successor has recorded nothing yet.

@@ -72,7 +72,8 @@ public final class TransactionOpener {
     }
     TransactionFence open = fence;
     call.connections.beforeQuery(true);
-    ThreadCalls.runUnfenced(() -> open(call, next, open));
+    var unfenced = new UnfencedHolders(call, connection.guard.lock());
+    ThreadCalls.runUnfenced(() -> open(call, next, open, unfenced));
     provenCall = call;
     connection.proven(open);
     // A lease may have expired during a wait for a row or a replica.
@@ -80,7 +81,8 @@ public final class TransactionOpener {
     return open;
   }
 
-  private void open(FencedCall call, SqlKind next, TransactionFence open) throws SQLException {
+  private void open(FencedCall call, SqlKind next, TransactionFence open, UnfencedHolders unfenced)
+      throws SQLException {
     boolean isLate = transaction.hasRunStatements() && !transaction.provesAfterSettings();
     boolean direct = !isLate && connection.loan.isDirect(call);
     if (!direct) {
@@ -90,8 +92,9 @@ public final class TransactionOpener {
     if (!isLate) {
       mode = findMode(call, open, intent, direct);
     }
+    boolean extendsEarlier = provenCall != null && call.callChain.includes(provenCall);
+    awaitUnfenced(call, extendsEarlier && open.hasProof(), open, unfenced);
     if (isLate || mode.sharesTransaction() || open.isKept()) {
-      boolean extendsEarlier = provenCall != null && call.callChain.includes(provenCall);
       boolean joined = transaction.joinedCall() != null;
       call.runOrReject(() -> open.openLate(call.callChain, intent, extendsEarlier, joined));
       return;
@@ -112,6 +115,18 @@ public final class TransactionOpener {
         call.callChain,
         "it writes in a second transaction, which would wait for the guard row that the first has"
             + " locked. Acquire the lock before the first transaction's first statement");
+  }
+
+  /** Follows {@link #findMode}, which would take the probe for the application's work. */
+  private void awaitUnfenced(
+      FencedCall call, boolean extendsProof, TransactionFence open, UnfencedHolders unfenced)
+      throws SQLException {
+    // Visiting the whole chain for each call that joins a transaction would be quadratic.
+    int awaited = extendsProof ? Objects.requireNonNull(provenCall).callChain.size() : 0;
+    List<FencedCall> added = call.callChain.subList(awaited, call.callChain.size());
+    if (unfenced.await(added, connection.isReadOnly()) && open.keepsSnapshot()) {
+      throw call.rejectAsRetryable("an earlier holder has committed after its snapshot was taken");
+    }
   }
 
   /** Returns a step that drops the proofs which are obtained from now on. */

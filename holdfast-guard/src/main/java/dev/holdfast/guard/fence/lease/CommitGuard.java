@@ -51,9 +51,6 @@ public final class CommitGuard {
     boolean seesCommit();
   }
 
-  /** With some drivers, the read-only flag selects another server. */
-  private record Route(KnownServer.Address address, boolean readOnly) {}
-
   private static final Pattern DIAGNOSTICS =
       Pattern.compile(
           "(?i)\\s*+(?:show\\s++(?:count\\(\\*\\)\\s*+)?(?:warnings|errors)"
@@ -74,11 +71,17 @@ public final class CommitGuard {
     this.tracker = tracker;
   }
 
-  private DatabaseLock lock() throws SQLException {
+  /** The database's lock on this connection. It is released when the transaction ends. */
+  public DatabaseLock lock() throws SQLException {
     if (lock == null) {
       lock = new DatabaseLock(connection, source, tracker.dialect());
     }
     return lock;
+  }
+
+  /** Null unless this connection has taken the database's lock. */
+  public @Nullable DatabaseLock takenLock() {
+    return lock != null && lock.isTaken() ? lock : null;
   }
 
   /** Whether the next statement must be classified, even if no fence needs that. */
@@ -139,26 +142,23 @@ public final class CommitGuard {
   }
 
   /** Returns whether the wait itself has taken a snapshot that lacks the awaited commit. */
-  private boolean awaitEarlierHolders(ThreadLeases thread, List<GuardedLease> all, boolean isOpen)
-      throws SQLException {
-    Route route = new Route(lock().server.address, tracker.isReadOnly());
-    List<GuardedLease> leases = all.stream().filter(it -> !it.key.isCleared(route)).toList();
-    if (leases.isEmpty()) {
-      return false;
-    }
+  private boolean awaitEarlierHolders(
+      ThreadLeases thread, List<GuardedLease> leases, boolean isOpen) throws SQLException {
+    boolean readOnly = tracker.isReadOnly();
     GuardedLease strictest = strictest(leases);
-    Wait wait = lock().awaitOthers(keys(leases), strictest.maxWait, thread.takenEarly);
-    // After a cooldown, the other transaction may be unrelated work of any length.
-    if (wait == Wait.TIMED_OUT && strictest.policy() == Policy.REQUIRED) {
-      List<GuardedLease> required =
-          leases.stream().filter(it -> it.policy() == Policy.REQUIRED).toList();
-      if (required.size() == leases.size()
-          || lock().awaitOthers(keys(required), Duration.ZERO, thread.takenEarly) != Wait.NONE) {
+    Wait wait =
+        lock().awaitEarlierHolders(keys(leases), readOnly, strictest.maxWait, thread.takenEarly);
+    if (wait == Wait.TIMED_OUT) {
+      // After a cooldown, the other transaction may be unrelated work of any length.
+      List<LeaseKey> required =
+          keys(leases.stream().filter(it -> it.policy() == Policy.REQUIRED).toList());
+      if (lock().awaitEarlierHolders(required, readOnly, Duration.ZERO, thread.takenEarly)
+          == Wait.TIMED_OUT) {
         throw strictest.rejectAsBusy(strictest.maxWait);
       }
+      lock().stopAwaiting(keys(leases), readOnly);
     }
-    leases.forEach(it -> it.key.markCleared(route));
-    return wait == Wait.ENDED
+    return wait != Wait.NONE
         && isOpen
         && SqlTransactions.status(connection) == Status.IN_TRANSACTION;
   }

@@ -33,13 +33,16 @@ import org.jspecify.annotations.Nullable;
  * The database's own locks on one borrowed connection. All methods do nothing where it has none.
  * Like the connection, it is used by one thread at a time, except for {@link #releaseIfLingering}.
  */
-final class DatabaseLock {
+public final class DatabaseLock {
   /** The result of {@link #awaitOthers}. */
-  enum Wait {
+  public enum Wait {
     NONE,
     ENDED,
     TIMED_OUT
   }
+
+  /** With some drivers, the read-only flag selects another server. */
+  private record Route(KnownServer.Address address, boolean readOnly) {}
 
   /** PostgreSQL and MySQL limit the size of a query. */
   private static final int MAX_KEYS_PER_QUERY = 500;
@@ -48,7 +51,7 @@ final class DatabaseLock {
 
   private final Connection connection;
   private final SqlDialect dialect;
-  final KnownServer server;
+  private final KnownServer server;
 
   /** Guards the next three fields. The lease's thread may have passed the connection on. */
   private final ReentrantLock mutex = new ReentrantLock();
@@ -63,13 +66,14 @@ final class DatabaseLock {
 
   private int readerSlot;
 
-  /** The server's id of the session that has last taken keys. */
-  long session;
+  /** The server's id of the session that has taken keys for the open work; otherwise zero. */
+  private volatile long session;
 
   /** The application's last statement, whose open results could block the release. */
   @Nullable Statement lastStatement;
 
-  DatabaseLock(Connection connection, DataSource source, SqlDialect dialect) throws SQLException {
+  public DatabaseLock(Connection connection, DataSource source, SqlDialect dialect)
+      throws SQLException {
     this.connection = connection;
     this.holder = connection;
     this.dialect = dialect;
@@ -80,13 +84,41 @@ final class DatabaseLock {
     return server.locks(connection, dialect);
   }
 
-  boolean endsWithTransaction() throws SQLException {
+  public boolean endsWithTransaction() throws SQLException {
     NamedLockSql sql = sql();
     return sql != null && sql.endsWithTransaction();
   }
 
+  /** Whether it may have keys. */
+  public boolean isTaken() {
+    return session != 0;
+  }
+
+  /**
+   * Waits until no earlier holder of the leases can commit here, unless that is already known.
+   *
+   * @param own the thread's other connections, for which it must not wait
+   */
+  public Wait awaitEarlierHolders(
+      Collection<LeaseKey> leases, boolean readOnly, Duration limit, Collection<DatabaseLock> own)
+      throws SQLException {
+    Route route = new Route(server.address, readOnly);
+    List<LeaseKey> unknown = leases.stream().filter(it -> !it.isCleared(route)).toList();
+    Wait wait = unknown.isEmpty() ? Wait.NONE : awaitOthers(unknown, limit, own);
+    if (wait != Wait.TIMED_OUT) {
+      unknown.forEach(it -> it.markCleared(route));
+    }
+    return wait;
+  }
+
+  /** Spares the leases a further wait, although an earlier holder may still commit. */
+  void stopAwaiting(Collection<LeaseKey> leases, boolean readOnly) {
+    leases.forEach(it -> it.markCleared(new Route(server.address, readOnly)));
+  }
+
   /** Waits for the commits that are in progress now. Later ones cannot be an earlier holder's. */
-  Wait awaitOthers(Collection<LeaseKey> leases, Duration limit, Collection<DatabaseLock> own)
+  private Wait awaitOthers(
+      Collection<LeaseKey> leases, Duration limit, Collection<DatabaseLock> own)
       throws SQLException {
     NamedLockSql sql = sql();
     if (sql == null) {
@@ -141,7 +173,7 @@ final class DatabaseLock {
    * Returns false if another session has kept the key of an exclusive lease for the whole wait.
    * Readers never wait for each other: if all of their slots are busy, one goes without.
    */
-  boolean take(List<LeaseKey> leases, Duration wait) throws SQLException {
+  public boolean take(List<LeaseKey> leases, Duration wait) throws SQLException {
     NamedLockSql sql = sql();
     if (sql == null) {
       return true;
@@ -254,6 +286,7 @@ final class DatabaseLock {
           || (mayCloseResults && closeResults() && tryRelease(keys))) {
         held.clear();
         lingers = false;
+        session = 0;
       }
     } finally {
       mutex.unlock();

@@ -2,9 +2,9 @@ package dev.holdfast.guard.fence.lease;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
+import dev.holdfast.guard.fence.protocol.StoreCheck;
 import dev.holdfast.spi.StoreLease;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,9 +25,6 @@ public abstract class GuardedLease {
     /** They commit anyway. */
     OPTIONAL
   }
-
-  /** Bounds the questions in flight to the store. */
-  private static final int MAX_QUESTIONS = 256;
 
   protected final Lease lease;
 
@@ -75,18 +72,10 @@ public abstract class GuardedLease {
 
   /** Throws unless the store confirms each lease that is needed. */
   static void verify(Collection<GuardedLease> leases) {
-    List<Runnable> answers = new ArrayList<>();
-    for (GuardedLease it : leases) {
-      if (it.policy() != Policy.OPTIONAL && it.lease instanceof StoreLease stored) {
-        Runnable answer = stored.startVerification();
-        answers.add(() -> it.runCheck(answer));
-      }
-      if (answers.size() == MAX_QUESTIONS) {
-        answers.forEach(Runnable::run);
-        answers.clear();
-      }
-    }
-    answers.forEach(Runnable::run);
+    StoreCheck.verify(
+        leases.stream().filter(it -> it.policy() != Policy.OPTIONAL).toList(),
+        it -> it.lease,
+        GuardedLease::runCheck);
   }
 
   protected abstract Policy policy();

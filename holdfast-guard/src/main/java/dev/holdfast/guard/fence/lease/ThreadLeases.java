@@ -41,6 +41,11 @@ public final class ThreadLeases {
     CURRENT.set(leases);
   }
 
+  /** The database's locks that the thread's open transactions have from their start. */
+  public Collection<DatabaseLock> takenEarly() {
+    return Collections.unmodifiableSet(takenEarly);
+  }
+
   public boolean isEmpty() {
     return leases.isEmpty();
   }

@@ -2,82 +2,131 @@ package dev.holdfast.guard.fence.protocol;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.StoreLease.OwnRequest;
-import dev.holdfast.sql.KeptTransactionSql;
-import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.store.support.Blocking;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Predicate;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 /**
- * Covers a commit that leaves no trace in its guard row, which a successor's {@link Observation}
- * would miss. The row must be locked already. If the store then still has the lease, any successor
- * comes later, and waits for that lock.
+ * Has the store confirm a lease before a commit. The database's lock or the guard row must be
+ * locked already: if the store then still has the lease, any successor comes later, and waits.
+ * Confined to the connection's thread.
  */
-final class StoreCheck {
+public final class StoreCheck {
+
+  /** Takes the database's own lock for these claims, which an unfenced successor awaits. */
+  public interface NamedLocks {
+    void take(List<Claim> claims) throws SQLException;
+  }
+
+  /** Bounds the questions in flight to the store. */
+  private static final int MAX_QUESTIONS = 256;
 
   private static final Duration QUERY_WAIT = Duration.ofMillis(100);
 
-  /** The claims that were confirmed since their rows were locked. */
+  /** The claims that were confirmed since their rows were locked, before a write or a query. */
   private final Set<Claim> confirmed = new HashSet<>();
 
-  /** Called when the transaction may have released its row locks. */
+  private final Set<Claim> confirmedForQueries = new HashSet<>();
+
+  StoreCheck() {}
+
+  /**
+   * Asks the store about many leases together.
+   *
+   * @param await runs the task that awaits an answer, and throws if the lease is lost
+   */
+  public static <T> void verify(
+      List<T> holders, Function<T, Lease> leaseOf, BiConsumer<T, Runnable> await) {
+    List<Runnable> answers = new ArrayList<>();
+    for (T holder : holders) {
+      if (leaseOf.apply(holder) instanceof StoreLease stored) {
+        Runnable answer = stored.startVerification();
+        answers.add(() -> await.accept(holder, answer));
+      }
+      if (answers.size() == MAX_QUESTIONS) {
+        answers.forEach(Runnable::run);
+        answers.clear();
+      }
+    }
+    answers.forEach(Runnable::run);
+  }
+
+  /** Called when the transaction may have released its locks. */
   void forget() {
     confirmed.clear();
+    confirmedForQueries.clear();
   }
 
   /**
-   * Rejects a claim that its store does not confirm, if that store can be asked.
-   *
-   * @param counts selects the exclusive claims whose guard rows the check has updated
-   * @param required false for mere queries, which must continue while the store is silent
+   * Protects a commit that may change data from a successor that stores no token. A lock row needs
+   * no such protection, because the store grants nothing while that row is locked.
    */
-  void run(
-      SqlDialect dialect,
-      Proof proof,
-      List<? extends Claim> claims,
-      Predicate<Claim> counts,
-      boolean required) {
-    // PostgreSQL notes each row's last locker, and a lock row shows the grant itself.
-    if (!proof.usesGuardTable() || dialect instanceof KeptTransactionSql) {
-      return;
+  void beforeChange(Proof proof, List<? extends Claim> claims, CheckTiming timing, NamedLocks locks)
+      throws SQLException {
+    if (timing != CheckTiming.BEFORE_STATEMENT && timing != CheckTiming.LOCK_BEFORE_STATEMENT) {
+      confirmed.clear();
     }
     confirmed.addAll(proof.lockRows());
+    List<Claim> open = new ArrayList<>(claims);
+    open.removeIf(confirmed::contains);
+    if (!open.isEmpty()) {
+      locks.take(open);
+      verify(open, it -> it.lease, StoreCheck::rejectIfLost);
+      confirmed.addAll(open);
+    }
+  }
+
+  private static void rejectIfLost(Claim claim, Runnable answer) {
+    try {
+      answer.run();
+    } catch (LockLostException lost) {
+      claim.requireLeases();
+      throw claim.reject(lost);
+    }
+  }
+
+  /**
+   * Covers a write that a query hides. It leaves no trace in the guard row, so a successor's {@link
+   * Observation} would miss it. Mere queries must continue while the store is silent.
+   */
+  void afterQueries(Proof proof, List<? extends Claim> claims) {
+    if (!proof.usesGuardTable()) {
+      return;
+    }
+    confirmedForQueries.addAll(proof.lockRows());
     Claim last = Claim.last(claims);
     long startNanos = last.ageNanos();
     for (Claim claim : claims) {
-      if (confirmed.contains(claim) || (claim.exclusive && counts.test(claim))) {
+      if (confirmedForQueries.contains(claim)) {
         continue;
       }
       Duration left = QUERY_WAIT.minusNanos(last.ageNanos() - startNanos);
-      if (!required && !(left.isPositive() && claim.lastQuestion.isDone())) {
+      if (!(left.isPositive() && claim.lastQuestion.isDone())) {
         return;
       }
       try {
-        requireHeld(claim, required ? claim.maxWait : left);
+        requireHeld(claim, left);
       } catch (ExecutionException | TimeoutException failure) {
         // A store with only exclusive locks cannot be asked. Its holders store their tokens first.
         if (!(failure.getCause() instanceof StoreRefusedException)) {
-          if (!required) {
-            return;
-          }
-          claim.requireLeases();
-          throw claim.rejectAsRetryable(
-              "the store has not confirmed its lease before the commit: "
-                  + Objects.requireNonNullElse(failure.getCause(), failure));
+          return;
         }
       }
-      confirmed.add(claim);
+      confirmedForQueries.add(claim);
     }
   }
 

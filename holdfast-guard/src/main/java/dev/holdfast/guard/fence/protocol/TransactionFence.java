@@ -93,6 +93,11 @@ public final class TransactionFence implements AutoCloseable {
     return proof != null && proven == claims;
   }
 
+  /** False before {@link #open}, and after a step that may have led to another server. */
+  public boolean hasProof() {
+    return proof != null;
+  }
+
   /** Whether the server is a primary on which the claims can be checked. */
   public boolean isOnPrimary() {
     return has(Access.WRITABLE) || has(Access.DEFERRED);
@@ -407,7 +412,11 @@ public final class TransactionFence implements AutoCloseable {
    *     block or fail another transaction of their holder
    */
   public Verdict check(
-      SqlKind kind, CheckTiming timing, boolean readOnly, Predicate<Claim> onlyLocks)
+      SqlKind kind,
+      CheckTiming timing,
+      boolean readOnly,
+      Predicate<Claim> onlyLocks,
+      StoreCheck.NamedLocks locks)
       throws SQLException {
     if (isTestDatabase) {
       return kind.mayWrite() ? Verdict.CHANGE : Verdict.NO_CHANGE;
@@ -444,10 +453,11 @@ public final class TransactionFence implements AutoCloseable {
       Predicate<Claim> counts =
           it -> changes && writeIntended && (mustCount || !onlyLocks.test(it));
       lockRows(counts, changes || writeIntended, readsMark);
-      // InnoDB cannot show that a query has written nothing. Counting it would flush the log.
-      boolean mayHideWrite = writeIntended && session.dialect.has(Trait.TRACELESS_SHARE_LOCKS);
-      if (changes || mayHideWrite) {
-        storeCheck.run(session.dialect, requireProof(), proven, counts, /* required= */ changes);
+      if (changes) {
+        storeCheck.beforeChange(requireProof(), proven, timing, locks);
+      } else if (writeIntended && session.dialect.has(Trait.TRACELESS_SHARE_LOCKS)) {
+        // InnoDB cannot show that a query has written nothing. Counting it would flush the log.
+        storeCheck.afterQueries(requireProof(), proven);
       }
       return changes ? Verdict.CHANGE : Verdict.NO_CHANGE;
     } catch (SQLException error) {

@@ -1,15 +1,11 @@
 package dev.holdfast.spring.fence;
 
-import dev.holdfast.LockClient;
 import dev.holdfast.guard.fence.call.CallOutcome;
 import dev.holdfast.guard.fence.call.FencedCall;
 import dev.holdfast.guard.fence.protocol.Fencer;
 import dev.holdfast.guard.jdbc.JdbcGuard;
-import dev.holdfast.guard.spring.JdbcTemplateGuard;
-import dev.holdfast.spi.StoreAddress;
-import dev.holdfast.spring.FencingSettings;
-import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.FencingTimeouts;
+import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
@@ -27,33 +23,27 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.beans.factory.config.SingletonBeanRegistry;
 import org.springframework.dao.DataAccessException;
-import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.SmartDataSource;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
-import org.springframework.transaction.support.TransactionSynchronizationUtils;
 import org.springframework.util.ObjectUtils;
 
 /**
  * Attaches fencing, the check of a lock's fencing token before each commit, to an application's
- * transaction managers. Created for the first {@code @Locked(fenced = true)} method, so
- * applications without one are left untouched. Thread-safe.
+ * transaction managers. It attaches at the first fenced method or call, so applications without one
+ * are left untouched. Thread-safe.
  */
 public final class Fencing {
 
@@ -87,6 +77,9 @@ public final class Fencing {
   private final Set<String> usedMethods = ConcurrentHashMap.newKeySet();
 
   private final AtomicBoolean prepared = new AtomicBoolean();
+
+  /** Held by {@link #prepareLate}, for a few seconds at most. */
+  private final ReentrantLock firstCall = new ReentrantLock();
 
   // Written once, under this object's monitor.
   private volatile @Nullable Setup setup;
@@ -129,120 +122,46 @@ public final class Fencing {
     }
   }
 
-  /**
-   * Probes the data sources, and creates the guard table in the primary transaction manager's
-   * database. If all locks are in the SQL store, {@code initialize-schema=always} leaves that to
-   * the first call, which knows whether the table is needed.
-   */
+  /** Prepares fenced methods and workers, or throws if they cannot be fenced. */
   public void prepare(String methodName) {
     Setup known = setup(() -> methodName);
-    if (prepared.getAndSet(true)) {
-      return;
-    }
-    InitializeSchema mode = schemaInitialization();
-    String previousStore =
-        beans
-            .getBeanProvider(StoreMove.class)
-            .getIfUnique(() -> new StoreMove(null))
-            .previousStore();
-    String[] clients = beans.getBeanNamesForType(LockClient.class, false, false);
-    List<String> lockTables = sqlClients(clients).map(Fencing::lockTable).toList();
-    boolean onlySqlStores = clients.length > 0 && lockTables.size() == clients.length;
-    boolean needsTable = previousStore != null || !onlySqlStores || declaresGuard();
-    StartupProbe probe =
-        new StartupProbe(
-            known.fencer(),
-            needsTable,
-            Set.copyOf(lockTables),
-            known.managers(),
-            new ConcurrentHashMap<>());
-    Map<Object, DataSource> others = new LinkedHashMap<>();
-    known.sources().forEach(source -> addProxy(others, source));
-    singletons(JdbcTemplate.class).stream()
-        .flatMap(template -> Stream.ofNullable(template.getDataSource()))
-        .forEach(source -> addProxy(others, source));
-    // Such a data source may hand out a connection that the application is using.
-    others.values().removeIf(SmartDataSource.class::isInstance);
-    FencedManager primary = known.primary();
-    boolean create =
-        mode == InitializeSchema.EMBEDDED || (mode == InitializeSchema.ALWAYS && needsTable);
-    if (primary != null && create) {
-      others.remove(TransactionSynchronizationUtils.unwrapResourceIfNecessary(primary.source));
-      initialize(probe, primary.source, methodName);
-    }
-    // An application that leaves the SQL store may never have needed the table. Failing here stops
-    // the rollout before it replaces the instances that still work.
-    if (primary != null
-        && previousStore != null
-        && StoreAddress.isSql(previousStore)
-        && probe.lacksTable(primary.source)) {
-      throw LockedMethod.unfenceable(
-          methodName,
-          ("a move between stores needs the guard table %s, which is missing. Create it with a"
-                  + " migration, or set holdfast.jdbc.initialize-schema=always")
-              .formatted(known.fencer().tableName()));
-    }
-    probe.runInBackground(List.copyOf(others.values()));
-    String refusal = primary == null ? null : probe.shardingRefusals().get(primary.source);
-    if (refusal != null) {
-      throw LockedMethod.unfenceable(methodName, refusal);
+    if (!prepared.getAndSet(true)) {
+      new FencingStartup(beans).run(known, methodName);
     }
   }
 
-  private void initialize(StartupProbe probe, DataSource source, String methodName) {
-    String refusal = null;
-    try {
-      refusal = probe.run(source, true);
-    } catch (SQLException | RuntimeException failure) {
-      // A routing data source may throw an unchecked exception, because no database is selected.
-      if (schemaInitialization() == InitializeSchema.ALWAYS && failure instanceof SQLException) {
-        throw new DataAccessResourceFailureException(
-            "Could not initialize the guard table (holdfast.jdbc.initialize-schema)", failure);
+  /** Prepares for code that may never be fenced, if a setting asks for the guard table. */
+  void prepareIfRequested(String place) {
+    if (new FencingStartup(beans).isTableRequested()) {
+      try {
+        prepare(place);
+      } catch (LockedDeclarationException unfenceable) {
+        LOGGER.log(Level.DEBUG, "Fenced calls will be refused", unfenceable);
       }
-      LOGGER.log(Level.DEBUG, "The first fenced call will initialize the guard table", failure);
-    }
-    if (refusal != null) {
-      throw LockedMethod.unfenceable(methodName, refusal);
     }
   }
 
-  private static void addProxy(Map<Object, DataSource> proxies, DataSource source) {
-    proxies.computeIfAbsent(
-        TransactionSynchronizationUtils.unwrapResourceIfNecessary(source),
-        key -> DataSourceProxy.of(source));
-  }
-
-  /** The client beans that exist and use the SQL store. Does not instantiate lazy ones. */
-  private Stream<LockClient> sqlClients(String[] names) {
-    return Stream.of(names)
-        .flatMap(name ->
-            beans instanceof SingletonBeanRegistry registry
-                    && registry.getSingleton(name) instanceof LockClient client
-                    && StoreAddress.isSql(String.valueOf(client.store()))
-                ? Stream.of(client)
-                : Stream.empty());
-  }
-
-  private static String lockTable(LockClient client) {
-    Matcher prefix = Pattern.compile("(?i)[?&]prefix=([\\w.]+)").matcher(client.location());
-    return (prefix.find() ? prefix.group(1) : "holdfast") + "_resource";
-  }
-
-  private boolean declaresGuard() {
-    return Stream.of(JdbcGuard.class, JdbcTemplateGuard.class)
-        .anyMatch(type ->
-            BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, false).length
-                > 0);
-  }
-
-  private InitializeSchema schemaInitialization() {
-    FencingSettings settings = beans.getBeanProvider(FencingSettings.class).getIfAvailable();
-    return settings == null ? InitializeSchema.EMBEDDED : settings.initializeSchema();
+  /** Called before a fenced call that startup could not foresee. */
+  void prepareLate(Supplier<String> methodName) {
+    if (!prepared.get()) {
+      Setup known = setup(methodName);
+      // The other first calls need the table too.
+      firstCall.lock();
+      try {
+        if (!prepared.get()) {
+          new FencingStartup(beans).createTableBesideCaller(known);
+          prepared.set(true);
+        }
+      } finally {
+        firstCall.unlock();
+      }
+    }
   }
 
   private Fencer fencer(FencingTimeouts timeouts) {
+    FencingStartup startup = new FencingStartup(beans);
     Fencer.Creation creation =
-        switch (schemaInitialization()) {
+        switch (startup.schemaInitialization()) {
           case ALWAYS -> Fencer.Creation.ALWAYS;
           case EMBEDDED -> Fencer.Creation.IN_MEMORY_H2;
           case NEVER -> Fencer.Creation.NEVER;
@@ -250,7 +169,7 @@ public final class Fencing {
     JdbcGuard guard = beans.getBeanProvider(JdbcGuard.class).getIfAvailable(JdbcGuard::create);
     return new Fencer(
         guard.table(),
-        declaresGuard(),
+        startup.declaresGuard(),
         creation,
         timeouts.idleTimeout(),
         beans.getBeanProvider(TestTransactions.class).getIfAvailable() != null);
@@ -296,10 +215,12 @@ public final class Fencing {
 
   private List<DataSource> bypassableSources(List<FencedManager> managers, ProxyAdvice advice) {
     Map<Object, DataSource> sources = new LinkedHashMap<>();
-    managers.stream().filter(it -> it.proxyBypassable).forEach(it -> addProxy(sources, it.source));
+    managers.stream()
+        .filter(it -> it.proxyBypassable)
+        .forEach(it -> FencingStartup.addProxy(sources, it.source));
     singletons(DataSource.class).stream()
         .filter(Fencing::lacksProxy)
-        .forEach(it -> addProxy(sources, it));
+        .forEach(it -> FencingStartup.addProxy(sources, it));
     sources.values().forEach(it -> warnOfMissingProxy(it, advice));
     return List.copyOf(sources.values());
   }
@@ -328,6 +249,10 @@ public final class Fencing {
   }
 
   private <T> List<T> singletons(Class<T> type) {
+    return singletons(beans, type);
+  }
+
+  static <T> List<T> singletons(ListableBeanFactory beans, Class<T> type) {
     return BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, type, false, true)
         .values()
         .stream()

@@ -2,11 +2,14 @@ package dev.holdfast.spring.fence;
 
 import dev.holdfast.guard.fence.call.KnownPools;
 import dev.holdfast.guard.fence.call.TrackedConnection;
+import dev.holdfast.guard.fence.call.UnfencedHolders;
+import dev.holdfast.guard.fence.lease.DatabaseLock;
 import dev.holdfast.guard.fence.protocol.AccessIntent;
 import dev.holdfast.guard.fence.protocol.DatabaseAddress;
 import dev.holdfast.guard.fence.protocol.ReplicaWait;
 import dev.holdfast.guard.fence.protocol.SourceKind;
 import dev.holdfast.guard.fence.protocol.TransactionFence;
+import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -151,6 +154,9 @@ final class Replication extends ReplicaWait {
           KnownPools.lendsExclusively(SpringConnections.INSTANCE, source, borrowed)
               ? SourceKind.POOL
               : SourceKind.UNKNOWN)) {
+        // A replica that shows the token must also have the commits of unfenced holders.
+        var lock = new DatabaseLock(borrowed, source, SqlDialect.of(borrowed));
+        var _ = new UnfencedHolders(call, lock).await(call.callChain, /* readOnly= */ false);
         fence.open(call.callChain, AccessIntent.RECORD_ONLY, null);
       }
     }

@@ -50,9 +50,10 @@ record StartupProbe(
   private static final Duration SHARDING_WAIT = Duration.ofSeconds(60);
 
   /** Probes each data source on a daemon thread, which its pool's timeout ends at the latest. */
-  void runInBackground(List<DataSource> sources) {
+  void runInBackground(List<DataSource> sources, boolean create) {
     var threads = Thread.ofPlatform().name("holdfast-fencing-probe").daemon();
-    List<Thread> probes = sources.stream().map(it -> threads.start(() -> runQuietly(it))).toList();
+    List<Thread> probes =
+        sources.stream().map(it -> threads.start(() -> runQuietly(it, create))).toList();
     Duration wait = ParsingWrappers.hasShardingSphere() ? SHARDING_WAIT : WAIT;
     long startNanos = System.nanoTime();
     try {
@@ -64,9 +65,9 @@ record StartupProbe(
     }
   }
 
-  private void runQuietly(DataSource source) {
+  private void runQuietly(DataSource source, boolean create) {
     try {
-      run(source, false);
+      run(source, create);
     } catch (SQLException | RuntimeException unavailable) {
       LOGGER.log(Level.DEBUG, "Cannot probe a data source", unavailable);
     }

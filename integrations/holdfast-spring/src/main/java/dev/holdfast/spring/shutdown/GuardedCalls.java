@@ -38,7 +38,7 @@ public final class GuardedCalls implements SmartLifecycle {
    *
    * @param thread the thread that runs the whole call; null if the work continues on other threads
    */
-  public record RunningCall(long startNanos, @Nullable Thread thread, CountDownLatch ended) {
+  public record RunningCall(@Nullable Thread thread, CountDownLatch ended) {
 
     /**
      * False if this call's thread is itself stopping the application: waiting for the call would
@@ -74,7 +74,7 @@ public final class GuardedCalls implements SmartLifecycle {
    */
   public RunningCall begin(boolean synchronous) {
     Thread thread = synchronous ? Thread.currentThread() : null;
-    RunningCall call = new RunningCall(System.nanoTime(), thread, new CountDownLatch(1));
+    RunningCall call = new RunningCall(thread, new CountDownLatch(1));
     inFlight.add(call);
     return call;
   }

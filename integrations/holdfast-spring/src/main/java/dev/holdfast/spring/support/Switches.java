@@ -6,8 +6,6 @@ import org.springframework.core.env.Environment;
 
 /** Reads the boolean properties that apply without Spring Boot, and before beans are created. */
 public final class Switches {
-  public static final String FENCED_TEMPLATE = "holdfast.fencing.template";
-
   /** A remedy for old snapshots, without its full stop. */
   public static final String READ_COMMITTED_POOL =
       "To do that for the whole application, set"

@@ -233,8 +233,7 @@ class PartitionsLifecycleTest {
 
   @ParameterizedTest
   @CsvSource({
-    "holdfast.fencing.template=false, set holdfast.fencing.template=true",
-    "holdfast.fencing.template=true, no JDBC or JPA transaction manager",
+    "holdfast.enabled=true, no JDBC or JPA transaction manager",
     "holdfast.enabled=false, Holdfast is disabled"
   })
   void groupThatCannotBeFenced_failsTheStartup(String property, String reason) {

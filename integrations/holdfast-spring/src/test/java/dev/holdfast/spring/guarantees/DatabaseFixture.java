@@ -11,7 +11,6 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -63,10 +62,6 @@ abstract class DatabaseFixture extends LockFixture {
     if (setup == Setup.JDBC || setup == Setup.JPA) {
       context.registerBean(DataSource.class, () -> pool);
     }
-    context
-        .getEnvironment()
-        .getPropertySources()
-        .addFirst(new MapPropertySource("test", Map.of("holdfast.fencing.template", "true")));
     context.registerBean(PlatformTransactionManager.class, () -> createManager(setup));
     context.register(Transactions.class);
     start(client, beans);

@@ -15,7 +15,6 @@ import dev.holdfast.testing.server.DatabaseServer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
-import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -74,10 +72,6 @@ class LaggingReplicaTest extends LockFixture {
         () -> new JdbcTransactionManager(jdbc("router").getDataSource()));
     context.registerBean(
         FencingTimeouts.class, () -> new FencingTimeouts(Duration.ofMillis(50), Duration.ZERO));
-    context
-        .getEnvironment()
-        .getPropertySources()
-        .addFirst(new MapPropertySource("test", Map.of("holdfast.fencing.template", "true")));
     start(client, Service.class);
     service = context.getBean(Service.class);
 

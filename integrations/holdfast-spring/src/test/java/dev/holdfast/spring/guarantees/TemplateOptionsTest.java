@@ -55,9 +55,9 @@ class TemplateOptionsTest extends LockFixture {
   }
 
   @Test
-  void fencingThatIsNotEnabled_refusesTheCall() {
+  void fencingWithoutATransactionManager_refusesTheCall() {
     assertThatThrownBy(() -> lock("a").fenced().run(LockFixture::mustNotRun))
-        .hasMessageContaining("holdfast.fencing.template=true");
+        .hasMessageContaining("no JDBC or JPA transaction manager");
   }
 
   @Test

@@ -62,7 +62,6 @@ final class SpringFormContestant implements Contestant {
         uri,
         (beans, name) -> new JdkLockAdapter(beans.locks.getLock(name).fenced()),
         "spring.datasource.url=" + jdbcUrl,
-        "holdfast.fencing.template=true",
         "holdfast.jdbc.initialize-schema=always");
   }
 

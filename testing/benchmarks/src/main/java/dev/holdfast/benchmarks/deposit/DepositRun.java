@@ -102,7 +102,6 @@ public final class DepositRun {
                 server,
                 "on_redis",
                 "holdfast.url=" + proxy.route(redis.uri()),
-                "holdfast.fencing.template=true",
                 "holdfast.jdbc.initialize-schema=always");
         Bank noAutoCommit =
             new Bank(

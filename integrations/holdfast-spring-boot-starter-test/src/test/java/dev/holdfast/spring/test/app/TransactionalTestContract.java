@@ -18,7 +18,6 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;
-import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.transaction.TestTransaction;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Propagation;
@@ -30,7 +29,6 @@ import org.springframework.transaction.support.TransactionTemplate;
  * and rolls it back. Each subclass selects one kind, such as {@code @DataJpaTest}.
  */
 @Import(NoteService.class)
-@TestPropertySource(properties = "holdfast.fencing.template=true")
 // Needed here, because a subclass's @Transactional does not apply to inherited methods.
 @Transactional
 public abstract class TransactionalTestContract {

@@ -41,7 +41,6 @@ import org.springframework.transaction.support.TransactionTemplate;
     properties = {
       "holdfast.spring.strict=true",
       "holdfast.spring.strict-exempt=Service.exempt",
-      "holdfast.fencing.template=true",
       "spring.data.jdbc.repositories.enabled=false",
       "spring.jpa.properties.hibernate.generate_statistics=true"
     })

@@ -19,12 +19,7 @@ final class PropertyNames {
   static final List<String> ALL =
       Stream.concat(
               namesIn(HoldfastProperties.class, _ -> true),
-              Stream.of(
-                  "store",
-                  "fencing.template",
-                  "spring.strict",
-                  "spring.strict-exempt",
-                  "test.memory"))
+              Stream.of("store", "spring.strict", "spring.strict-exempt", "test.memory"))
           .toList();
 
   /** The names of the durations, without the prefix. */

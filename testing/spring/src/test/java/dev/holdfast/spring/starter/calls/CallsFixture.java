@@ -30,7 +30,6 @@ import org.springframework.util.ReflectionUtils;
 /** An application with one table, and a second client that stands for another instance. */
 abstract class CallsFixture {
   static final String STRICT = "holdfast.spring.strict=true";
-  static final String FENCING = "holdfast.fencing.template=true";
 
   @RegisterExtension final LogCapture log = LogCapture.warningsInEachTest("dev.holdfast.spring");
 

@@ -14,6 +14,7 @@ import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.intercept.WaitObserver;
@@ -29,6 +30,7 @@ import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -127,7 +129,7 @@ class HoldfastTemplateTest extends CallsFixture {
 
   @Test
   void invalidNamesAndOptions_areRefusedBeforeTheWork() {
-    start(FENCING);
+    start();
     var call = holdfast.lock("a");
     for (List<String> names : List.of(List.<String>of(), List.of(" "), Arrays.asList("a", null))) {
       assertThatIllegalArgumentException().isThrownBy(() -> holdfast.lock(names));
@@ -169,7 +171,7 @@ class HoldfastTemplateTest extends CallsFixture {
 
   @Test
   void lostLock_rollsBack_unlessTheLossIsOnlyLogged() {
-    start(FENCING);
+    start();
     var call = holdfast.lock("a").inTransaction(transaction);
     assertThatThrownBy(() -> call.fenced().tryRun(this::sellAndLose))
         .isInstanceOf(FencedRollbackException.class);
@@ -180,25 +182,39 @@ class HoldfastTemplateTest extends CallsFixture {
   }
 
   @Test
-  void withoutTheProperty_aFencedCallIsRefused() {
+  void firstFencedCall_createsTheGuardTableInMemory_alsoInsideATransaction() {
+    context.register(LastWork.class);
     start();
+    assertThat(new JdbcTemplate(database).queryForList("SHOW TABLES")).hasSize(1);
 
-    assertThatThrownBy(() -> holdfast.lock("a").fenced().run(this::sell))
-        .isInstanceOf(LockedDeclarationException.class)
-        .hasMessageContaining(FENCING);
-    assertThat(sales()).isZero();
+    inTransaction(() -> {
+      query();
+      holdfast.lock("a").fenced().release(Release.AFTER_TRANSACTION).run(this::sell);
+    });
+
+    assertThat(sales()).isOne();
   }
 
   @Test
-  void injectedTemplate_hasTheGuardTableCreatedAtStartup() {
+  void injectedTemplate_hasTheGuardTableCreatedAtStartup_ifThatIsRequested() {
     context.register(LastWork.class);
-    start(FENCING);
+    start("holdfast.jdbc.initialize-schema=always");
     assertThat(new JdbcTemplate(database).queryForList("SELECT * FROM holdfast_guard")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void removedFencingProperty_isIgnored(boolean value) {
+    start(STRICT, "holdfast.fencing.template=" + value);
+
+    holdfast.lock("a").fenced().run(this::sell);
+
+    assertThat(sales()).isOne();
   }
 
   @Test
   void holdfastDisabled_workRunsUnlocked_unlessItIsFenced() {
-    start("holdfast.enabled=false", FENCING);
+    start("holdfast.enabled=false");
     assertThat(holdfast.lock("a").call(this::held)).isEmpty();
     assertThatThrownBy(() -> holdfast.lock("a").fenced().run(this::sell))
         .hasMessageContaining("disabled");

@@ -312,10 +312,7 @@ class LostUpdatesTest {
 
     @Test
     void lockInsideAFencedCall_isProtectedToo() {
-      String[] fencing = {
-        "holdfast.fencing.template=true", "holdfast.jdbc.initialize-schema=always"
-      };
-      try (Shop fenced = start(url, access, redis.uri(), List.of(Spy.class), fencing)) {
+      try (Shop fenced = start(url, access, redis.uri(), List.of(Spy.class), GUARD_TABLE)) {
         for (Sale sale : List.of(Sale.TRANSACTION, Sale.AUTO_COMMIT)) {
           for (Stall stall : Stall.values()) {
             String id = fenced.newProduct();

@@ -43,6 +43,8 @@ abstract class Shops {
   static final String READ = "SELECT sold FROM product WHERE id = ?";
   static final String WRITE = "UPDATE product SET sold = ? WHERE id = ?";
 
+  static final String GUARD_TABLE = "holdfast.jdbc.initialize-schema=always";
+
   private static final SharedServers WITH_LOGINS =
       SharedServers.untilExit(DatabaseServer::startWithLogins);
 

@@ -194,8 +194,6 @@ final class Bank extends AbstractBank {
   /** A stale holder with two connections and its successor can wait for each other this long. */
   static final String SHORT_WAIT = "holdfast.fencing.max-wait=1s";
 
-  static final String FENCED_TEMPLATE = "holdfast.fencing.template=true";
-
   private static final List<String> AUTO_CONFIGURATIONS =
       ImportCandidates.load(AutoConfiguration.class, null).getCandidates();
 

@@ -20,7 +20,7 @@ public final class Banks implements Applications {
   @Override
   public AbstractBank start(Site site, Wrapper wrapper) {
     Access access = wrapper.traits.has(Trait.HIBERNATE_PROVIDER) ? Access.JPA : Access.JDBC;
-    Bank.Setup setup = Bank.Setup.on(site, Target.PRIMARY, access).with(Bank.FENCED_TEMPLATE);
+    Bank.Setup setup = Bank.Setup.on(site, Target.PRIMARY, access);
     if (!wrapper.traits.has(Trait.REPLICA)) {
       setup.with(Bank.SHORT_WAIT);
     }

@@ -85,7 +85,7 @@ abstract class CallersTransactionContract {
   @BeforeAll
   void start() {
     url = database.create();
-    bank = new Bank.Setup(url, access).store(store).with(Bank.FENCED_TEMPLATE).start();
+    bank = new Bank.Setup(url, access).store(store).start();
     calls = bank.context.getBean(JoiningCalls.class);
     client = bank.context.getBean(LockClient.class);
   }

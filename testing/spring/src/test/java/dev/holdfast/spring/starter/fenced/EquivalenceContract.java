@@ -103,7 +103,6 @@ abstract class EquivalenceContract {
             .store(store)
             .manuallyWired(manuallyWired)
             .with("spring.datasource.hikari.maximum-pool-size=2", "logging.level.root=off")
-            .with(Bank.FENCED_TEMPLATE)
             .start();
   }
 

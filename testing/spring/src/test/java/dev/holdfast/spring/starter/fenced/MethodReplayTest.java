@@ -36,7 +36,6 @@ class MethodReplayTest extends ReplayFixture {
         new Bank.Setup(failoverUrl() + "&transactionReplay=true", Access.JDBC)
             .store(store)
             .store(store == Store.SQL ? url : "memory:")
-            .with(Bank.FENCED_TEMPLATE)
             .start()) {
       Service service = front.service(bank);
       LockClient locks = bank.context.getBean(LockClient.class);

@@ -44,8 +44,7 @@ class FencedLockPortsTest {
             access,
             List.of(SellerMain.Sales.class),
             "holdfast.url=" + redis.uri() + layout,
-            "holdfast.fencing.max-wait=1s",
-            Shop.FENCING)
+            "holdfast.fencing.max-wait=1s")
         .fenced(true);
   }
 

@@ -92,8 +92,7 @@ class FencedLockProcessesTest {
               "holdfast.url=" + redis.uri(),
               "holdfast.fencing.max-wait=2m",
               "spring.datasource.hikari.maximum-pool-size=24",
-              StalledSellerMain.filledPool(24),
-              Shop.FENCING);
+              StalledSellerMain.filledPool(24));
       holder = ChildJvm.of(StalledSellerMain.class, url, redis.uri() + "?ttl=5s").start();
       holder.await("ready", TIMEOUT);
     }

@@ -116,8 +116,7 @@ class FencedLockProgramsTest {
               "holdfast.fencing.max-wait=1s",
               // The losses and the unfenced methods cause warnings.
               "logging.level.dev.holdfast=error",
-              "spring.datasource.hikari.maximum-pool-size=20",
-              Shop.FENCING);
+              "spring.datasource.hikari.maximum-pool-size=20");
       shops.add(shop.fenced(fenced));
     }
     products = Stream.generate(shops.get(0)::newProduct).limit(8).toList();

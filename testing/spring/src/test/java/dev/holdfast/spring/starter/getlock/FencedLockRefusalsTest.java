@@ -42,7 +42,7 @@ class FencedLockRefusalsTest {
   @EnumSource
   @CiCases("MYBATIS")
   void queryBeforeTheLock_onMysql_isRefused(Access access) {
-    try (Shop shop = new Shop(Database.MYSQL.create(), access, store, Shop.FENCING)) {
+    try (Shop shop = new Shop(Database.MYSQL.create(), access, store)) {
       String id = shop.fenced(true).newProduct();
 
       Throwable refusal =
@@ -66,16 +66,15 @@ class FencedLockRefusalsTest {
   @EnumSource
   @CiCases("MYBATIS")
   void queryBeforeTheLock_withReadCommittedOnThePool_isCorrectAndSilent(Access access) {
-    assertQueryBeforeTheLockStoresAll(access, true, Shop.FENCING);
-    assertQueryBeforeTheLockStoresAll(access, false, Shop.FENCING);
-    assertQueryBeforeTheLockStoresAll(access, false, "holdfast.fencing.template=false");
+    assertQueryBeforeTheLockStoresAll(access, true);
+    assertQueryBeforeTheLockStoresAll(access, false);
   }
 
-  private void assertQueryBeforeTheLockStoresAll(Access access, boolean fenced, String fencing) {
+  private void assertQueryBeforeTheLockStoresAll(Access access, boolean fenced) {
     // A bean that injects the template has the guard table created at startup.
     List<Class<?>> beans = List.of(SellerMain.Sales.class);
     String url = Database.MYSQL.create();
-    try (Shop shop = new Shop(url, access, beans, store, fencing, READ_COMMITTED, Shop.STRICT)) {
+    try (Shop shop = new Shop(url, access, beans, store, READ_COMMITTED, Shop.STRICT)) {
       String id = shop.fenced(fenced).newProduct();
 
       fromFourThreads(
@@ -91,19 +90,12 @@ class FencedLockRefusalsTest {
     }
   }
 
-  @Test
-  void missingProperty_isRefused() {
-    try (Shop shop = new Shop(Database.POSTGRESQL.create(), Access.JDBC, store)) {
-      assertRefused(shop, Shop.FENCING);
-    }
-  }
-
   @ParameterizedTest
   @CsvSource({"MYSQL, JPA", "MYSQL, MYBATIS", "POSTGRESQL, JPA", "POSTGRESQL, JDBC"})
   @CiCases("POSTGRESQL, JDBC")
   void missingGuardTable_isRefused(Database database, Access access) {
     String never = "holdfast.jdbc.initialize-schema=never";
-    try (Shop shop = new Shop(database.create(), access, store, Shop.FENCING, never)) {
+    try (Shop shop = new Shop(database.create(), access, store, never)) {
       assertRefused(shop, "holdfast_guard", "initialize-schema");
     }
   }
@@ -111,7 +103,7 @@ class FencedLockRefusalsTest {
   @Test
   void disabledHoldfast_isRefused() {
     String disabled = "holdfast.enabled=false";
-    try (Shop shop = new Shop(Database.POSTGRESQL.create(), Access.JDBC, disabled, Shop.FENCING)) {
+    try (Shop shop = new Shop(Database.POSTGRESQL.create(), Access.JDBC, disabled)) {
       assertRefused(shop, "disabled");
     }
   }

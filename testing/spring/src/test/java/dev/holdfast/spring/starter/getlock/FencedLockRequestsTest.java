@@ -81,8 +81,7 @@ class FencedLockRequestsTest {
             "server.address=127.0.0.1",
             "server.port=0",
             "server.tomcat.threads.max=1",
-            "server.tomcat.threads.min-spare=1",
-            Shop.FENCING);
+            "server.tomcat.threads.min-spare=1");
     shop.fenced(true);
   }
 

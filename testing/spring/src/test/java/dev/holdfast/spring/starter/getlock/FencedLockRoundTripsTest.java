@@ -46,8 +46,7 @@ class FencedLockRoundTripsTest {
                 url.replace(":" + port, ":" + trips.proxyTo("database", port)),
                 access,
                 List.of(Shop.Methods.class, Joining.class),
-                "holdfast.url=" + redis.uri(),
-                Shop.FENCING)) {
+                "holdfast.url=" + redis.uri())) {
       String id = shop.fenced(true).newProduct();
       AtomicInteger sales = new AtomicInteger();
       Runnable sale = () -> shop.sell(id, sales::incrementAndGet);

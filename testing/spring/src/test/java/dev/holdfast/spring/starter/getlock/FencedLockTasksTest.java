@@ -240,7 +240,6 @@ class FencedLockTasksTest {
         new ArrayList<>(
             List.of(
                 "holdfast.url=memory:",
-                Shop.FENCING,
                 "server.address=127.0.0.1",
                 "server.port=0",
                 "spring.task.execution.pool.core-size=1"));

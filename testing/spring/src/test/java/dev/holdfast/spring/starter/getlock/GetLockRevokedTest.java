@@ -93,8 +93,7 @@ class GetLockRevokedTest {
           access,
           List.of(Shop.Methods.class),
           "holdfast.url=" + store,
-          "holdfast.session.ttl=10m",
-          Shop.FENCING);
+          "holdfast.session.ttl=10m");
     }
 
     @AfterAll

@@ -32,8 +32,7 @@ class ManyKeptLocksTest {
                 Database.POSTGRESQL.create(),
                 Access.JDBC,
                 List.of(SellerMain.Sales.class),
-                "holdfast.url=" + redis.uri(),
-                Shop.FENCING)) {
+                "holdfast.url=" + redis.uri())) {
       shop.fenced(fenced);
 
       long few = batch(shop, raw, 100);

@@ -61,8 +61,7 @@ class MyBatisExceptionsTest {
   @SuppressWarnings("LockNotBeforeTry") // The lock expires.
   void rejectedStatement_isNotWrapped_andOtherFailuresAre(Class<?> setup) {
     String database = Database.POSTGRESQL.create();
-    try (Shop shop =
-        new Shop(database, Access.MYBATIS, List.of(setup), "holdfast.url=memory:", Shop.FENCING)) {
+    try (Shop shop = new Shop(database, Access.MYBATIS, List.of(setup), "holdfast.url=memory:")) {
       String id = shop.fenced(true).newProduct();
       ScannedProducts scanned = shop.bean(ScannedProducts.class);
       Shop.Products built = shop.bean(Shop.Products.class);

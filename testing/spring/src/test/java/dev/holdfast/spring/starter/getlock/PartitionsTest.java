@@ -51,7 +51,7 @@ class PartitionsTest {
 
   private Shop shop(Database database, String url, Access access) {
     String store = database.isPostgresql() ? "holdfast.store=jdbc" : "holdfast.url=" + redis.uri();
-    return new Shop(url, access, List.of(Methods.class), store, Shop.FENCING, Shop.STRICT);
+    return new Shop(url, access, List.of(Methods.class), store, Shop.STRICT);
   }
 
   @ParameterizedTest

@@ -53,8 +53,7 @@ abstract class ShapesContract {
             access,
             List.of(Shop.Methods.class),
             "holdfast.url=" + redis.uri(),
-            Shop.STRICT,
-            Shop.FENCING);
+            Shop.STRICT);
     shop.fenced(isFenced());
   }
 

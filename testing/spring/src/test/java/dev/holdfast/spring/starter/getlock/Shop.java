@@ -49,7 +49,6 @@ import org.springframework.util.ReflectionUtils;
 public final class Shop implements AutoCloseable {
 
   static final String STRICT = "holdfast.spring.strict=true";
-  static final String FENCING = "holdfast.fencing.template=true";
   public static final String TABLE =
       "CREATE TABLE IF NOT EXISTS product (id VARCHAR(40) PRIMARY KEY, sold INT NOT NULL)";
 
@@ -84,7 +83,7 @@ public final class Shop implements AutoCloseable {
     }
   }
 
-  /** Not in every shop, because a fenced method alone gives the data source its proxy. */
+  /** Not in every shop, because a fenced method makes startup prepare fencing. */
   static class Methods {
     @Locked(name = "#{#id}", waitFor = "60s")
     public void locked(String id, Runnable work) {
@@ -151,7 +150,7 @@ public final class Shop implements AutoCloseable {
   }
 
   /** Decides whether {@link #ported} and {@link #withLock} add {@code fenced()} to a lock. */
-  Shop fenced(boolean enabled) {
+  public Shop fenced(boolean enabled) {
     fenced = enabled;
     return this;
   }

@@ -90,8 +90,7 @@ final class StalledSellerMain {
               List.of(Spy.class),
               "holdfast.url=" + arguments[1],
               "logging.level.root=off",
-              filledPool(Order.values().length * Stall.values().length + 2),
-              Shop.FENCING);
+              filledPool(Order.values().length * Stall.values().length + 2));
       // Loads classes, which must not use up a lease time.
       String id = shop.fenced(true).newProduct();
       shop.transaction(() -> shop.sellUnderLock(id));

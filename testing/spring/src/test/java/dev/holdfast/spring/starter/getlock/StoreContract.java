@@ -55,8 +55,7 @@ abstract class StoreContract {
   }
 
   void connect(String database, String storeProperty, String store) {
-    shop =
-        closedLater(new Shop(database, Access.MYBATIS, storeProperty, Shop.STRICT, Shop.FENCING));
+    shop = closedLater(new Shop(database, Access.MYBATIS, storeProperty, Shop.STRICT));
     rival = closedLater(LockClient.connect(store));
   }
 

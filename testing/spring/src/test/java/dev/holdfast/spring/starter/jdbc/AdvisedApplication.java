@@ -195,7 +195,6 @@ final class AdvisedApplication implements AutoCloseable {
   AdvisedApplication(DataSource pool, String store, Set<Trait> setup) {
     TestPropertyValues.of(
             "holdfast.url=" + store,
-            "holdfast.fencing.template=true",
             "holdfast.jdbc.initialize-schema=always",
             "holdfast.spring.strict=" + setup.contains(Trait.STRICT))
         .applyTo(context);

@@ -173,7 +173,6 @@ class OpenInViewTest {
             "--spring.autoconfigure.exclude=",
             "--server.address=127.0.0.1",
             "--server.port=0",
-            "--holdfast.fencing.template=true",
             "--holdfast.jdbc.initialize-schema=always",
             "--spring.data.redis.host=" + redis.host(),
             "--spring.data.redis.port=" + redis.port(),

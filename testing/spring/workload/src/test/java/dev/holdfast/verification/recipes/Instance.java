@@ -37,7 +37,6 @@ final class Instance implements AutoCloseable {
             .properties(
                 "spring.config.location=" + settings.toUri(),
                 "holdfast.spring.strict=true",
-                "holdfast.fencing.template=true", // For PortedSales.
                 "spring.datasource.url=" + database.jdbcUrl(),
                 "spring.jpa.hibernate.ddl-auto=update")
             .run();

@@ -170,7 +170,6 @@ class ListenerTasksTest {
               .autoConfiguring("kafka")
               .start(
                   KafkaListeners.class,
-                  "holdfast.fencing.template=true",
                   "spring.datasource.url=" + database.url(),
                   "spring.kafka.bootstrap-servers=" + broker.getBrokersAsString(),
                   "spring.kafka.consumer.auto-offset-reset=earliest");
@@ -210,10 +209,7 @@ class ListenerTasksTest {
     try (var deployment = new Deployment(servers, database, Store.REDIS);
         var connections = JmsListeners.connections()) {
       JmsListeners listeners =
-          deployment.start(
-              JmsListeners.class,
-              "holdfast.fencing.template=true",
-              "spring.datasource.url=" + database.url());
+          deployment.start(JmsListeners.class, "spring.datasource.url=" + database.url());
 
       missUnlocks(
           listeners.steps, () -> new JmsTemplate(connections).convertAndSend("jobs", "job"));
