@@ -36,6 +36,15 @@ public interface StoreLease {
   Runnable startVerification();
 
   /**
+   * Returns the object that this lease shares with the others of its grant. A client can hand a
+   * grant from one of its threads to the next, so that no other process holds the lock in between.
+   *
+   * @param initial becomes that object if there is none yet
+   * @return the first object that any of these leases has passed
+   */
+  Object grantAttachment(Object initial);
+
+  /**
    * Whether its holder has ended this lease, which was not lost before.
    *
    * @return false for a lease that is held, lost or only unconfirmed

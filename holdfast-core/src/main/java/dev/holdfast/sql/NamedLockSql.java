@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 
 /**
@@ -50,10 +51,18 @@ public enum NamedLockSql {
     // Waits only for a probe, which the server ends by itself.
     @Override
     public Attempt take(Connection connection, List<Long> keys, Duration wait) throws SQLException {
+      return new Attempt(rows(connection, taking(keys), keys).getFirst()[0], true, false);
+    }
+
+    @Override
+    public boolean takeIn(SqlBatch batch, List<Long> keys, LongConsumer session) {
+      batch.query(taking(keys), row -> session.accept(row[0]), keys.toArray());
+      return true;
+    }
+
+    private static String taking(List<Long> keys) {
       String locks = repeat("(pg_advisory_xact_lock_shared(?) IS NULL)::int", keys, ", ");
-      long[] row =
-          rows(connection, onPrimary("SELECT pg_backend_pid(), " + locks), keys).getFirst();
-      return new Attempt(row[0], true, false);
+      return onPrimary("SELECT pg_backend_pid(), " + locks);
     }
 
     // A pooler greets the driver with a process id of its own, and would keep the lock.
@@ -137,6 +146,11 @@ public enum NamedLockSql {
   /** Takes the keys in their order. */
   public abstract Attempt take(Connection connection, List<Long> keys, Duration wait)
       throws SQLException;
+
+  /** Like {@link #take}, without a round trip of its own. Returns false if that is impossible. */
+  public boolean takeIn(SqlBatch batch, List<Long> keys, LongConsumer session) {
+    return false;
+  }
 
   /** Like {@link #take}, outside a transaction. It may take nothing behind a pooler. */
   public Attempt takeForSession(Connection connection, List<Long> keys, Duration wait)

@@ -216,6 +216,11 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   }
 
   @Override
+  public Object grantAttachment(Object initial) {
+    return lease.grantAttachment(initial);
+  }
+
+  @Override
   public boolean isReleased() {
     return lease.lossReason() == null ? lease.units() == 0 : lease.hasExpiredAsExpected();
   }

@@ -95,6 +95,11 @@ public record UncloseableLease(Lease lease, String howToRelease)
   }
 
   @Override
+  public Object grantAttachment(Object initial) {
+    return lease instanceof StoreLease storeLease ? storeLease.grantAttachment(initial) : initial;
+  }
+
+  @Override
   public boolean isReleased() {
     return lease instanceof StoreLease storeLease && storeLease.isReleased();
   }

@@ -251,6 +251,11 @@ public final class EngineLease {
         });
   }
 
+  /** See {@link dev.holdfast.spi.StoreLease#grantAttachment}. */
+  public Object grantAttachment(Object initial) {
+    return queue().read(() -> request.attachment(initial));
+  }
+
   StoreRequest request() {
     return request;
   }

@@ -57,6 +57,7 @@ final class StoreRequest extends RequestDriver {
   private boolean shared;
   private int units;
   private int leaseCount;
+  private @Nullable Object attachment;
 
   StoreRequest(LocalQueue queue, boolean shared, AcquireSpec spec, boolean leaseTimeDeferred) {
     super(queue.client(), queue.client().nextRequestId());
@@ -131,6 +132,13 @@ final class StoreRequest extends RequestDriver {
 
   void adjustLeaseCount(int change) {
     leaseCount += change;
+  }
+
+  Object attachment(Object initial) {
+    if (attachment == null) {
+      attachment = initial;
+    }
+    return attachment;
   }
 
   boolean firstResponsePending() {

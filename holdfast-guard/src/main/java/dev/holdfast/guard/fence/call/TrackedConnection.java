@@ -36,6 +36,7 @@ public final class TrackedConnection implements CommitGuard.Tracker {
   public final StatementAdmission statements = new StatementAdmission(this);
   public final UnseenWrites unseenWrites = new UnseenWrites(this);
   public final DirectLoan loan = new DirectLoan(this);
+  public final CommitByReset commitByReset = new CommitByReset(this);
 
   private FencedTransaction transaction = new FencedTransaction(this);
   private Begin begin = Begin.UNSEEN;
@@ -174,7 +175,8 @@ public final class TrackedConnection implements CommitGuard.Tracker {
     return begin != Begin.UNSEEN;
   }
 
-  boolean isPooled() {
+  @Override
+  public boolean isPooled() {
     return KnownPools.lendsExclusively(framework, source, target);
   }
 
@@ -197,7 +199,7 @@ public final class TrackedConnection implements CommitGuard.Tracker {
     FencedCall cleaning = transaction.endsWithSetting() ? transaction.owner() : null;
     try {
       unseenWrites.beforeCommit();
-      transaction.checks.commit(true);
+      transaction.checks.commit(true, commitByReset::commit);
     } catch (RuntimeException rejected) {
       if (cleaning == null || cleaning.holdsLeases()) {
         throw rejected;
@@ -216,6 +218,10 @@ public final class TrackedConnection implements CommitGuard.Tracker {
       }
       begin = begins || sawBegin() ? Begin.SEEN : Begin.ANNOUNCED;
       target.setAutoCommit(false);
+      return;
+    }
+    if (commitByReset.consume()) {
+      begin = Begin.UNSEEN;
       return;
     }
     unseenWrites.beforeCommit();
@@ -333,6 +339,7 @@ public final class TrackedConnection implements CommitGuard.Tracker {
 
   /** Called before the connection returns to its pool. */
   public void beforeClose() {
+    var _ = commitByReset.consume();
     try {
       autoCommit.stop();
     } finally {

@@ -4,6 +4,7 @@ import dev.holdfast.guard.fence.call.TransactionState.Event;
 import dev.holdfast.guard.fence.protocol.CheckTiming;
 import dev.holdfast.guard.fence.protocol.Claim;
 import dev.holdfast.guard.fence.protocol.SqlSupplier;
+import dev.holdfast.guard.fence.protocol.StoreCheck.NamedLocks;
 import dev.holdfast.guard.fence.protocol.TransactionFence;
 import dev.holdfast.guard.fence.protocol.TransactionFence.Verdict;
 import dev.holdfast.guard.fence.statement.Execution;
@@ -223,18 +224,13 @@ public final class TransactionChecks {
                 timing == CheckTiming.LOCK_BEFORE_STATEMENT
                     || call.connections.updateWouldDisturbAnother(
                         connection, (FencedCall) claim, dialect);
-        var unfenced = new UnfencedHolders(call, connection.guard.lock());
         boolean seesEnd =
             !connection.isBypassed()
                 && (timing == CheckTiming.COMMIT || !opener.mode().commitsUnseen());
+        NamedLocks locks = new UnfencedHolders(call, connection.guard.lock()).forCheck(seesEnd);
         SqlSupplier<Verdict> check =
             () ->
-                fence.check(
-                    transaction.kind(),
-                    timing,
-                    connection.isReadOnly(),
-                    onlyLocks,
-                    claims -> unfenced.take(claims, seesEnd));
+                fence.check(transaction.kind(), timing, connection.isReadOnly(), onlyLocks, locks);
         call.connections.beforeQuery(true);
         Object found = execute(() -> ThreadCalls.callUnfenced(check));
         // With the rows locked, this rejects a holder whose successor has recorded nothing yet.

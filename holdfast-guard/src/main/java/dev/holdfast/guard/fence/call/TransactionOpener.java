@@ -93,15 +93,37 @@ public final class TransactionOpener {
       mode = findMode(call, open, intent, direct);
     }
     boolean extendsEarlier = provenCall != null && call.callChain.includes(provenCall);
-    awaitUnfenced(call, extendsEarlier && open.hasProof(), open, unfenced);
+    // Visiting the whole chain for each call that joins a transaction would be quadratic.
+    int awaited =
+        extendsEarlier && open.hasProof() ? Objects.requireNonNull(provenCall).callChain.size() : 0;
+    List<FencedCall> added = call.callChain.subList(awaited, call.callChain.size());
+    // This follows findMode, which would take the probe for the application's work.
+    boolean isCommitting = unfenced.isCommitting(added, connection.isReadOnly());
     if (isLate || mode.sharesTransaction() || open.isKept()) {
       boolean joined = transaction.joinedCall() != null;
       call.runOrReject(() -> open.openLate(call.callChain, intent, extendsEarlier, joined));
-      return;
+    } else {
+      openFirst(call, next, open, intent, next.isSetting() || isCommitting ? null : length);
     }
+    if (isCommitting) {
+      // A fenced holder was awaited at its guard row, where an operator can see the wait.
+      call.runOrReject(() -> {
+        unfenced.await(added, connection.isReadOnly());
+        open.afterAwaitedCommit();
+      });
+    }
+  }
+
+  private void openFirst(
+      FencedCall call,
+      SqlKind next,
+      TransactionFence open,
+      AccessIntent intent,
+      @Nullable TransactionLength work)
+      throws SQLException {
     FencedCall locking = lockingCall(call, next, open);
     if (locking == null) {
-      open.open(call.callChain, intent, next.isSetting() ? null : length);
+      open.open(call.callChain, intent, work);
       return;
     }
     List<FencedCall> others =
@@ -115,18 +137,6 @@ public final class TransactionOpener {
         call.callChain,
         "it writes in a second transaction, which would wait for the guard row that the first has"
             + " locked. Acquire the lock before the first transaction's first statement");
-  }
-
-  /** Follows {@link #findMode}, which would take the probe for the application's work. */
-  private void awaitUnfenced(
-      FencedCall call, boolean extendsProof, TransactionFence open, UnfencedHolders unfenced)
-      throws SQLException {
-    // Visiting the whole chain for each call that joins a transaction would be quadratic.
-    int awaited = extendsProof ? Objects.requireNonNull(provenCall).callChain.size() : 0;
-    List<FencedCall> added = call.callChain.subList(awaited, call.callChain.size());
-    if (unfenced.await(added, connection.isReadOnly()) && open.keepsSnapshot()) {
-      throw call.rejectAsRetryable("an earlier holder has committed after its snapshot was taken");
-    }
   }
 
   /** Returns a step that drops the proofs which are obtained from now on. */

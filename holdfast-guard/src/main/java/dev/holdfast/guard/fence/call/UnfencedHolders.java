@@ -5,6 +5,8 @@ import dev.holdfast.guard.fence.lease.DatabaseLock.Wait;
 import dev.holdfast.guard.fence.lease.LeaseKey;
 import dev.holdfast.guard.fence.lease.ThreadLeases;
 import dev.holdfast.guard.fence.protocol.Claim;
+import dev.holdfast.guard.fence.protocol.StoreCheck.NamedLocks;
+import dev.holdfast.sql.SqlBatch;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,8 +19,8 @@ import java.util.List;
  */
 public final class UnfencedHolders {
   private static final String BUSY =
-      "another transaction has the database's lock for it. That may be a paused holder's, which the"
-          + " fencing idle-timeout can end, or one that a wrapper has yet to commit";
+      "another holder's transaction has the database's lock for it. That holder may be paused, or"
+          + " its transaction has outlasted its lease time";
 
   private final FencedCall call;
   private final DatabaseLock lock;
@@ -43,29 +45,40 @@ public final class UnfencedHolders {
     own.removeIf(lock::equals);
   }
 
-  /**
-   * Waits for earlier holders' commits.
-   *
-   * @param claims the last calls of the chain
-   * @return whether one was in progress
-   */
-  public boolean await(List<FencedCall> claims, boolean readOnly) throws SQLException {
-    Wait wait = lock.awaitEarlierHolders(keys(claims), readOnly, call.maxWait, own);
-    if (wait == Wait.TIMED_OUT) {
+  /** Whether an earlier holder of one of these calls' locks is committing now. */
+  boolean isCommitting(List<FencedCall> calls, boolean readOnly) throws SQLException {
+    return lock.awaitEarlierHolders(keys(calls), readOnly, Duration.ZERO, own) != Wait.NONE;
+  }
+
+  /** Waits for such commits. */
+  public void await(List<FencedCall> calls, boolean readOnly) throws SQLException {
+    if (lock.awaitEarlierHolders(keys(calls), readOnly, call.maxWait, own) == Wait.TIMED_OUT) {
       throw call.rejectAsTimedOut(BUSY);
     }
-    return wait == Wait.ENDED;
   }
 
   /** The flag tells whether the proxy will see the transaction end, and so can release a lock. */
-  void take(List<Claim> claims, boolean seesEnd) throws SQLException {
-    // If another of the thread's transactions has the lock, that keeps the next holder waiting.
-    Duration wait = own.isEmpty() ? call.maxWait : Duration.ZERO;
-    if ((seesEnd || lock.endsWithTransaction())
-        && !lock.take(keys(claims), wait)
-        && own.isEmpty()) {
-      throw call.rejectAsTimedOut(BUSY);
-    }
+  NamedLocks forCheck(boolean seesEnd) {
+    return new NamedLocks() {
+      private boolean isInBatch;
+
+      @Override
+      public void takeIn(SqlBatch batch, List<Claim> claims) {
+        isInBatch = !claims.isEmpty() && lock.takeIn(batch, keys(claims));
+      }
+
+      @Override
+      public void take(List<Claim> claims) throws SQLException {
+        if (isInBatch || claims.isEmpty() || !(seesEnd || lock.endsWithTransaction())) {
+          return;
+        }
+        // If another of the thread's transactions has the lock, that keeps the next holder waiting.
+        if (!lock.take(keys(claims), own.isEmpty() ? call.maxWait : Duration.ZERO)
+            && own.isEmpty()) {
+          throw call.rejectAsTimedOut(BUSY);
+        }
+      }
+    };
   }
 
   private static List<LeaseKey> keys(List<? extends Claim> claims) {

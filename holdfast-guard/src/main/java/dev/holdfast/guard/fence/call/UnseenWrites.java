@@ -18,12 +18,16 @@ public final class UnseenWrites {
   /** Whether a call has obtained the driver's own objects, which it can keep across a commit. */
   private boolean unwrapped;
 
+  /** Whether any code has obtained them, even outside a call. */
+  private boolean lent;
+
   UnseenWrites(TrackedConnection connection) {
     this.connection = connection;
   }
 
   /** Called before the application gets the driver's own objects. */
   public void beforeUnwrap() throws SQLException {
+    lent = true;
     connection.guard.beforeUnseenWrite(SqlKind.FUNCTION_CALL);
     connection.loan.end();
     FencedCall call = connection.runningCall();
@@ -45,7 +49,12 @@ public final class UnseenWrites {
         .beforeStatement(connection.isOnPrimary() ? SqlKind.WRITE : SqlKind.FUNCTION_CALL);
   }
 
+  boolean hasLentDriverObjects() {
+    return lent;
+  }
+
   void connectionClosed() {
+    lent = false;
     unwrapped = false;
   }
 

@@ -49,6 +49,9 @@ public final class CommitGuard {
 
     /** False if a wrapper may commit the transaction. */
     boolean seesCommit();
+
+    /** Whether a known pool has lent the connection, which ignores no commit or rollback. */
+    boolean isPooled();
   }
 
   private static final Pattern DIAGNOSTICS =
@@ -82,6 +85,11 @@ public final class CommitGuard {
   /** Null unless this connection has taken the database's lock. */
   public @Nullable DatabaseLock takenLock() {
     return lock != null && lock.isTaken() ? lock : null;
+  }
+
+  /** Whether the open transaction is known to have run only queries and writes. */
+  public boolean hasOnlyPlainStatements() throws SQLException {
+    return log.isPlain(tracker.dialect());
   }
 
   /** Whether the next statement must be classified, even if no fence needs that. */
@@ -420,6 +428,9 @@ public final class CommitGuard {
         lock.release(/* mayCloseResults= */ false);
       }
       throw failure;
+    }
+    if (lock != null && tracker.isPooled()) {
+      lock.onEndedOnServer();
     }
     afterEnd();
   }

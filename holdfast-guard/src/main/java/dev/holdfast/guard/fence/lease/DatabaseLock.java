@@ -7,6 +7,7 @@ import dev.holdfast.sql.NamedLockSql;
 import dev.holdfast.sql.NamedLockSql.Attempt;
 import dev.holdfast.sql.NamedLockSql.Holder;
 import dev.holdfast.sql.ParsingWrappers;
+import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
 import dev.holdfast.sql.SqlSavepoint;
@@ -66,6 +67,9 @@ public final class DatabaseLock {
 
   private int readerSlot;
 
+  /** The grants for whose leases the open transaction has taken keys. */
+  private final Set<GrantCommits> committing = new HashSet<>(2);
+
   /** The server's id of the session that has taken keys for the open work; otherwise zero. */
   private volatile long session;
 
@@ -107,6 +111,10 @@ public final class DatabaseLock {
     Wait wait = unknown.isEmpty() ? Wait.NONE : awaitOthers(unknown, limit, own);
     if (wait != Wait.TIMED_OUT) {
       unknown.forEach(it -> it.markCleared(route));
+    }
+    // The next holder runs on another thread, which must also wait for this one's transactions.
+    if (wait != Wait.TIMED_OUT && own.isEmpty() && !isTaken()) {
+      unknown.forEach(it -> it.grant().markCleared(route));
     }
     return wait;
   }
@@ -178,6 +186,7 @@ public final class DatabaseLock {
     if (sql == null) {
       return true;
     }
+    countCommit(leases);
     Map<Boolean, List<LeaseKey>> byMode =
         leases.stream().collect(Collectors.partitioningBy(LeaseKey::isExclusive));
     mutex.lock();
@@ -197,6 +206,47 @@ public final class DatabaseLock {
     } finally {
       mutex.unlock();
     }
+  }
+
+  /**
+   * Like {@link #take}, as part of a batch. Returns false unless the lock is known to work here,
+   * and ends with the transaction.
+   */
+  public boolean takeIn(SqlBatch batch, List<LeaseKey> leases) {
+    NamedLockSql sql = dialect.namedLocks();
+    if (sql == null
+        || !server.hasWorked(Operation.TAKE)
+        || !batch.isPipelined()
+        || !leases.stream().allMatch(LeaseKey::isExclusive)
+        || !sql.takeIn(batch, LockKeys.toTake(leases, sql, 0), id -> session = id)) {
+      return false;
+    }
+    countCommit(leases);
+    return true;
+  }
+
+  private void countCommit(List<LeaseKey> leases) {
+    for (LeaseKey lease : leases) {
+      if (committing.add(lease.grant())) {
+        lease.grant().onTaken();
+      }
+    }
+  }
+
+  /**
+   * Called when the server has ended the transaction. After any other end, a commit may still be in
+   * progress, so the later holders of its grants keep probing.
+   */
+  void onEndedOnServer() {
+    committing.forEach(GrantCommits::onEnded);
+    committing.clear();
+  }
+
+  /** Whether the lock has shown that the driver reaches the server without a proxy. */
+  public boolean isTakenDirectly() throws SQLException {
+    return isTaken()
+        && dialect.directSessionId(connection) instanceof Number greeted
+        && greeted.longValue() == session;
   }
 
   private boolean take(NamedLockSql sql, List<Long> wanted, Duration wait) throws SQLException {

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.spi.StoreLease;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A lease's key among the database's locks, and the servers on which its earlier holders can no
@@ -15,6 +16,9 @@ public final class LeaseKey {
 
   /** Zero until it is needed. */
   private long value;
+
+  /** Null until it is needed. */
+  private @Nullable GrantCommits grant;
 
   public LeaseKey(Lease lease) {
     this.lease = lease;
@@ -33,7 +37,19 @@ public final class LeaseKey {
   }
 
   boolean isCleared(Object route) {
+    if (!cleared.contains(route) && isExclusive() && grant().isCleared(route)) {
+      cleared.add(route);
+    }
     return cleared.contains(route);
+  }
+
+  GrantCommits grant() {
+    if (grant == null) {
+      GrantCommits own = new GrantCommits();
+      Object shared = lease instanceof StoreLease stored ? stored.grantAttachment(own) : own;
+      grant = shared instanceof GrantCommits known ? known : own;
+    }
+    return grant;
   }
 
   void markCleared(Object route) {

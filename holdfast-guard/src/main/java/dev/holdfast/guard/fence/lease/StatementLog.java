@@ -102,6 +102,15 @@ final class StatementLog {
         && !SESSION_FUNCTION.matcher(sql).find();
   }
 
+  /** Whether it is known that no statement has controlled the transaction or called a procedure. */
+  boolean isPlain(SqlDialect dialect) {
+    return !hasOlderQuery
+        && olderWrite == null
+        && recent.stream()
+            .allMatch(
+                it -> !it.sql.isEmpty() && kindOf(it.sql, dialect).compareTo(SqlKind.WRITE) <= 0);
+  }
+
   boolean hasRunSince(long nanos) {
     return !recent.isEmpty() && recent.getLast().nanos - nanos > 0;
   }

@@ -39,8 +39,10 @@ final class CommitCheck {
    * @param counts selects the exclusive claims whose guard rows are updated, not only locked
    * @param mayWrite whether a missing guard row may be stored again
    * @param readsMark whether the transaction ends next, so that its mark can be read
+   * @param further adds statements that follow the row locks
    */
-  void run(Predicate<Claim> counts, boolean mayWrite, boolean readsMark) throws SQLException {
+  void run(Predicate<Claim> counts, boolean mayWrite, boolean readsMark, Consumer<SqlBatch> further)
+      throws SQLException {
     List<Claim> tokens = proof.usesGuardTable() ? claims : List.of();
     ClaimQuery rows = new ClaimQuery(session);
     try {
@@ -54,6 +56,7 @@ final class CommitCheck {
             proof.lockRows().stream()
                 .sorted(Comparator.comparing(Claim::requireLockRow, LockRow.KEY_ORDER))
                 .forEach(claim -> lockLockRow(batch, claim));
+            further.accept(batch);
             // A guard table that was created meanwhile would lack the tokens, so its users could
             // commit during this transaction.
             guardTableIsAbsent =

@@ -8,6 +8,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.StoreLease.OwnRequest;
+import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.store.support.Blocking;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -30,6 +31,9 @@ public final class StoreCheck {
   /** Takes the database's own lock for these claims, which an unfenced successor awaits. */
   public interface NamedLocks {
     void take(List<Claim> claims) throws SQLException;
+
+    /** Adds that to the batch if it can. {@link #take} then does nothing. */
+    void takeIn(SqlBatch batch, List<Claim> claims);
   }
 
   /** Bounds the questions in flight to the store. */
@@ -72,22 +76,23 @@ public final class StoreCheck {
   }
 
   /**
-   * Protects a commit that may change data from a successor that stores no token. A lock row needs
-   * no such protection, because the store grants nothing while that row is locked.
+   * The claims whose successors could miss a commit that changes data, because they may store no
+   * token. A lock row rules that out: the store grants nothing while that row is locked.
    */
-  void beforeChange(Proof proof, List<? extends Claim> claims, CheckTiming timing, NamedLocks locks)
-      throws SQLException {
+  List<Claim> unconfirmed(Proof proof, List<? extends Claim> claims, CheckTiming timing) {
     if (timing != CheckTiming.BEFORE_STATEMENT && timing != CheckTiming.LOCK_BEFORE_STATEMENT) {
       confirmed.clear();
     }
     confirmed.addAll(proof.lockRows());
     List<Claim> open = new ArrayList<>(claims);
     open.removeIf(confirmed::contains);
-    if (!open.isEmpty()) {
-      locks.take(open);
-      verify(open, it -> it.lease, StoreCheck::rejectIfLost);
-      confirmed.addAll(open);
-    }
+    return open;
+  }
+
+  /** Rejects a claim that its store does not confirm. */
+  void confirm(List<Claim> claims) {
+    verify(claims, it -> it.lease, StoreCheck::rejectIfLost);
+    confirmed.addAll(claims);
   }
 
   private static void rejectIfLost(Claim claim, Runnable answer) {

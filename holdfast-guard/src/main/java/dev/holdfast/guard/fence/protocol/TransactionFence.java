@@ -3,6 +3,7 @@ package dev.holdfast.guard.fence.protocol;
 import dev.holdfast.guard.fence.protocol.Proof.Access;
 import dev.holdfast.guard.fence.statement.SqlKind;
 import dev.holdfast.sql.ParsingWrappers;
+import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
 import dev.holdfast.sql.Trait;
@@ -16,6 +17,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -91,6 +93,11 @@ public final class TransactionFence implements AutoCloseable {
   @SuppressWarnings("ReferenceEquality") // Compares identities.
   public boolean covers(List<? extends Claim> claims) {
     return proof != null && proven == claims;
+  }
+
+  /** See {@link SourceKind#DIRECT}. */
+  public boolean isDirect() {
+    return session.ownership.isDirect();
   }
 
   /** False before {@link #open}, and after a step that may have led to another server. */
@@ -299,6 +306,18 @@ public final class TransactionFence implements AutoCloseable {
     }
   }
 
+  /** Called after the opening has had to wait for a commit that stored no token. */
+  public void afterAwaitedCommit() throws SQLException {
+    if (session.ownership.keepsSnapshot()) {
+      throw Claim.last(proven)
+          .rejectAsRetryable("an earlier holder has committed after its snapshot was taken");
+    }
+    if (session.ownership.foundNothing() && preparation.isUnprepared()) {
+      // The wait's own queries may have taken a snapshot.
+      session.ownership.rollBack();
+    }
+  }
+
   /** Whether both transactions are on one server and in one schema. Costs each a round trip. */
   @SuppressWarnings("ReferenceEquality") // Compares identities.
   public boolean isInSamePlace(TransactionFence other) throws SQLException {
@@ -452,9 +471,13 @@ public final class TransactionFence implements AutoCloseable {
           session.dialect.has(Trait.TRACELESS_SHARE_LOCKS) && !session.primaries.isStandalone();
       Predicate<Claim> counts =
           it -> changes && writeIntended && (mustCount || !onlyLocks.test(it));
-      lockRows(counts, changes || writeIntended, readsMark);
+      List<Claim> unconfirmed =
+          changes ? storeCheck.unconfirmed(requireProof(), proven, timing) : List.of();
+      lockRows(
+          counts, changes || writeIntended, readsMark, batch -> locks.takeIn(batch, unconfirmed));
       if (changes) {
-        storeCheck.beforeChange(requireProof(), proven, timing, locks);
+        locks.take(unconfirmed);
+        storeCheck.confirm(unconfirmed);
       } else if (writeIntended && session.dialect.has(Trait.TRACELESS_SHARE_LOCKS)) {
         // InnoDB cannot show that a query has written nothing. Counting it would flush the log.
         storeCheck.afterQueries(requireProof(), proven);
@@ -515,12 +538,13 @@ public final class TransactionFence implements AutoCloseable {
   /**
    * Runs the {@link CommitCheck}. Without a proof, only the row locks of an earlier one will do.
    */
-  private void lockRows(Predicate<Claim> counts, boolean mayWrite, boolean readsMark)
+  private void lockRows(
+      Predicate<Claim> counts, boolean mayWrite, boolean readsMark, Consumer<SqlBatch> further)
       throws SQLException {
     if (!has(Access.NONE)) {
       preparation.prepare(requireProof(), false, true);
       new CommitCheck(session, List.copyOf(proven), requireProof())
-          .run(counts, mayWrite, readsMark);
+          .run(counts, mayWrite, readsMark, further);
       rowsLocked = true;
       locksGuardRows |= requireProof().usesGuardTable();
     } else if (!rowsLocked && protectionLost) {
@@ -553,9 +577,17 @@ public final class TransactionFence implements AutoCloseable {
     session.ownership.abort();
   }
 
-  /** Called when the connection stops being {@linkplain SourceKind#DIRECT direct}. */
-  public void expose() {
+  /**
+   * Called when the connection stops being {@linkplain SourceKind#DIRECT direct}. Returns whether
+   * the transaction can now commit without a trace.
+   */
+  public boolean expose() {
+    boolean lacksMark = session.ownership.isDirect() && preparation.isUnmarked();
+    if (lacksMark) {
+      session.hint.exposesDriver = true;
+    }
     session.ownership.expose();
+    return lacksMark;
   }
 
   /** Whether a check or rollback has found that the transaction had ended beneath the proxy. */

@@ -50,6 +50,10 @@ public final class FencedConnection implements InvocationHandler {
           "setSavepoint",
           "setTransactionIsolation");
 
+  /** Wrappers make these calls between a commit and the connection's reset. */
+  private static final Set<String> INSPECTIONS =
+      Set.of("clearWarnings", "getAutoCommit", "getWarnings", "isClosed", "toString");
+
   public final Connection target;
   private final DataSource source;
 
@@ -165,10 +169,14 @@ public final class FencedConnection implements InvocationHandler {
 
   private @Nullable Object intercept(
       Connection proxy, Method method, @Nullable Object @Nullable [] args) throws SQLException {
+    boolean flag = args != null && Boolean.TRUE.equals(args[0]);
+    if (!(flag && method.getName().equals("setAutoCommit"))
+        && !INSPECTIONS.contains(method.getName())) {
+      tracked.commitByReset.undo();
+    }
     if (TRANSACTION_CONTROL.contains(method.getName())) {
       tracked.autoCommit.stop();
     }
-    boolean flag = args != null && Boolean.TRUE.equals(args[0]);
     switch (method.getName()) {
       case "createStatement", "prepareStatement", "prepareCall" -> {
         return FencedStatement.create(proxy, tracked, method, args);
@@ -180,7 +188,7 @@ public final class FencedConnection implements InvocationHandler {
         tracked.loan.end();
       }
       case "getAutoCommit" -> {
-        return tracked.autoCommit.isOn();
+        return !tracked.commitByReset.isPending() && tracked.autoCommit.isOn();
       }
       case "commit" -> {
         tracked.commit();

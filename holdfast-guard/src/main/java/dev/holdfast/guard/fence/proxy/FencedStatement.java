@@ -87,6 +87,9 @@ final class FencedStatement implements InvocationHandler {
     if (name.equals("getStatement") && parent != null) {
       return parent;
     }
+    if (!name.equals("close")) {
+      connection.commitByReset.undo();
+    }
     String sql = firstArgument instanceof String text ? text : null;
     if (name.equals("unwrap") && !(target instanceof DatabaseMetaData)) {
       connection.unseenWrites.beforeUnwrap();

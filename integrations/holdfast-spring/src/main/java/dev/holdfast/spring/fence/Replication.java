@@ -156,7 +156,7 @@ final class Replication extends ReplicaWait {
               : SourceKind.UNKNOWN)) {
         // A replica that shows the token must also have the commits of unfenced holders.
         var lock = new DatabaseLock(borrowed, source, SqlDialect.of(borrowed));
-        var _ = new UnfencedHolders(call, lock).await(call.callChain, /* readOnly= */ false);
+        new UnfencedHolders(call, lock).await(call.callChain, /* readOnly= */ false);
         fence.open(call.callChain, AccessIntent.RECORD_ONLY, null);
       }
     }

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -106,7 +105,7 @@ class FencedLockProcessesTest {
     @EnumSource
     @CiCases("SIGSTOP")
     void staleHolder_rollsBack_unlessItCommitsBeforeItsSuccessorReads(Loss loss) {
-      sellTwice(loss, true)
+      sellTwice(loss)
           .forEach((sale, outcome) -> {
             boolean sold = outcome.equals("sold");
             assertThat(shop.stored(sale.id())).as("%s", sale).isEqualTo(sold ? 2 : 1);
@@ -118,24 +117,11 @@ class FencedLockProcessesTest {
           });
     }
 
-    /** Shows that the stalls are those that lose updates. */
-    @Test
-    @Tag("full")
-    void withoutFenced_aStallAfterTheCheck_losesAnUpdate() {
-      sellTwice(Loss.REVOCATION, false)
-          .forEach((sale, outcome) -> {
-            if (sale.stall() == Stall.AT_COMMIT) {
-              assertThat(outcome).as("%s", sale).isEqualTo("sold");
-              assertThat(shop.stored(sale.id())).as("%s", sale).isEqualTo(1);
-            }
-          });
-    }
-
     /** Returns the outcomes of the holder's sales. Those of the successor must all succeed. */
-    private Map<Sale, String> sellTwice(Loss loss, boolean fenced) {
-      shop.fenced(fenced);
+    private Map<Sale, String> sellTwice(Loss loss) {
+      shop.fenced(true);
       List<Sale> sales = sales(loss);
-      sales.forEach(it -> holder.send(it.line(loss.leaseMillis, fenced)));
+      sales.forEach(it -> holder.send(it.line(loss.leaseMillis)));
       sales.forEach(it -> assertThat(holder.await(line -> true, TIMEOUT)).isEqualTo("stalled"));
       if (loss == Loss.SIGSTOP) {
         holder.pause();

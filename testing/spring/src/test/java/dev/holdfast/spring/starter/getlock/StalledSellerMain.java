@@ -33,8 +33,8 @@ final class StalledSellerMain {
   }
 
   record Sale(String id, Access access, Order order, Stall stall) {
-    String line(long leaseMillis, boolean fenced) {
-      return "%s %s %s %s %s %s".formatted(id, access, order, stall, leaseMillis, fenced);
+    String line(long leaseMillis) {
+      return "%s %s %s %s %s".formatted(id, access, order, stall, leaseMillis);
     }
   }
 
@@ -103,7 +103,7 @@ final class StalledSellerMain {
         RESUMED.release();
       } else {
         String[] words = line.split(" ", -1);
-        Shop shop = shops.get(Access.valueOf(words[1])).fenced(Boolean.parseBoolean(words[5]));
+        Shop shop = shops.get(Access.valueOf(words[1]));
         new Thread(() -> System.out.println("ended " + words[0] + " " + sell(shop, words))).start();
       }
     }

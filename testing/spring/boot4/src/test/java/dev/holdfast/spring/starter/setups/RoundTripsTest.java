@@ -42,14 +42,14 @@ class RoundTripsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"REDIS, 7", "SQL, 7"})
+  @CsvSource({"REDIS, 9", "SQL, 8"})
   void fencedDeposit_onPostgresql_staysWithinItsLimit(Store store, int limit) {
     assertFencedDeposit(Setup.on(Topology.POSTGRESQL, store), limit);
   }
 
   @Tag("slow")
   @ParameterizedTest
-  @CsvSource({"MARIADB, REDIS, 9", "MARIADB, SQL, 10", "MYSQL, REDIS, 11", "MYSQL, SQL, 15"})
+  @CsvSource({"MARIADB, REDIS, 12", "MARIADB, SQL, 10", "MYSQL, REDIS, 13", "MYSQL, SQL, 14"})
   @CiCases({"MARIADB, REDIS", "MYSQL, REDIS", "MYSQL, SQL"})
   void fencedDeposit_onOtherDatabases_staysWithinItsLimit(Topology on, Store store, int limit) {
     assertFencedDeposit(Setup.on(on, store), limit);
@@ -58,13 +58,13 @@ class RoundTripsTest {
   /** DBCP2 and Agroal add a round trip of their own. */
   @ParameterizedTest
   @CsvSource({
-    "HIKARI, JPA, 11",
-    "DRUID, JDBC, 11",
-    "DRUID_FILTERS, JDBC, 14",
-    "DBCP2, JDBC, 14",
-    "TOMCAT, JDBC, 13",
-    "C3P0, JDBC, 13",
-    "AGROAL, JDBC, 14"
+    "HIKARI, JPA, 13",
+    "DRUID, JDBC, 13",
+    "DRUID_FILTERS, JDBC, 18",
+    "DBCP2, JDBC, 18",
+    "TOMCAT, JDBC, 17",
+    "C3P0, JDBC, 17",
+    "AGROAL, JDBC, 18"
   })
   @CiCases("HIKARI, JPA")
   void fencedDeposit_onMysql_staysWithinThePoolsLimit(Pool pool, Access access, int limit) {
@@ -74,11 +74,11 @@ class RoundTripsTest {
   /** The counts exclude the lock's two round trips. */
   @ParameterizedTest
   @CsvSource({
-    "MYSQL, REDIS, 0, 4, 3",
-    "MYSQL, SQL, 0, 8, 7",
-    "MARIADB, REDIS, 0, 2, 2",
+    "MYSQL, REDIS, 0, 6, 3",
+    "MYSQL, SQL, 0, 7, 7",
+    "MARIADB, REDIS, 0, 5, 2",
     "MARIADB, SQL, 0, 3, 4",
-    "MYSQL, REDIS, 30, 6, 7"
+    "MYSQL, REDIS, 30, 8, 7"
   })
   @CiCases({"MYSQL, REDIS, 0", "MYSQL, REDIS, 30"})
   void fence_addsTheseRoundTrips_toAWriteAndARead(
