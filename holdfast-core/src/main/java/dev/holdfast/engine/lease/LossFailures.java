@@ -92,7 +92,7 @@ public final class LossFailures {
             + ": the lease was lost: "
             + describe(reason, holder)
             + LeaseTimes.sentence(leaseTime)
-            + ". Work since then was not protected, unless a guard fenced it; check it"
+            + ". Work since then ran without the lock; check what it has changed"
             + (leaseTime.isPresent()
                 ? LEASE_TIME_ADVICE
                 : knownReason == LossReason.EXPIRED ? CONNECTION_ADVICE : "")

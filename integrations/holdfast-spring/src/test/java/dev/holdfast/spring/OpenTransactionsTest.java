@@ -131,7 +131,7 @@ class OpenTransactionsTest {
     @Locked("self")
     public void callee() {}
 
-    @Locked("other")
+    @Locked("self")
     public void caller() {
       callee();
     }

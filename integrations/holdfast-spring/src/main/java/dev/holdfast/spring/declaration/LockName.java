@@ -88,6 +88,19 @@ public final class LockName {
     this.parts = parse();
   }
 
+  /**
+   * False if the literal text at their starts shows that the two templates name different locks.
+   */
+  public boolean mayEqual(LockName other) {
+    String own = leadingText();
+    String others = other.leadingText();
+    return own.startsWith(others) || others.startsWith(own);
+  }
+
+  private String leadingText() {
+    return parts.getFirst() instanceof LiteralExpression text ? text.getExpressionString() : "";
+  }
+
   private List<Expression> parse() {
     if (template.isBlank()) {
       throw new LockedDeclarationException(

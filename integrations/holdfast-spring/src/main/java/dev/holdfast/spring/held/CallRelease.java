@@ -119,7 +119,15 @@ public final class CallRelease {
     try {
       close.run();
     } catch (RuntimeException failure) {
-      onReleaseFailure(CommitsUnderLock.explain(failure, CommitsUnderLock.warning(closing)), null);
+      // Commits on other threads are not seen, and one that ignores the loss may still follow.
+      boolean isFinal =
+          call.method().result() == ResultKind.VALUE
+              && call.failsOnLoss()
+              && call.keepsWrites()
+              && !call.method().usesPermits();
+      String outcome =
+          isFinal ? CommitsUnderLock.outcome(closing) : CommitsUnderLock.warning(closing);
+      onReleaseFailure(CommitsUnderLock.explain(failure, outcome), null);
     }
   }
 

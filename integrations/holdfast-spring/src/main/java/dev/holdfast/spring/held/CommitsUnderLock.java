@@ -2,6 +2,7 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
+import dev.holdfast.spi.StoreLease;
 import dev.holdfast.store.support.LeaseTimes;
 import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;
@@ -20,6 +21,7 @@ public final class CommitsUnderLock {
       ". Other work has run under this lock, and may have been committed" + NO_RETRY;
 
   private static final String NO_COMMIT = ". Holdfast has seen no commit under this lock";
+  private static final String RETRY = ", so you can retry the call unless it has other effects";
   private static final String RENEWAL_ADVICE = ". Omit the lease time, so that the lock is renewed";
   private static final String LEASE_TIME_ADVICE =
       ". A lease time must last until the unlock, and atMost until the commit. After the unlock,"
@@ -74,7 +76,7 @@ public final class CommitsUnderLock {
                 lost.reason(),
                 leaseTime + (leaseTime.isEmpty() ? "" : RENEWAL_ADVICE));
     String warning = warningAfterRollback(lease);
-    return withMessage(lost, message, warning.isEmpty() ? NO_COMMIT : warning);
+    return withMessage(lost, message, warning.isEmpty() ? NO_COMMIT + RETRY : warning);
   }
 
   /** The lease's own message is meant for work that has yet to start. */
@@ -82,10 +84,20 @@ public final class CommitsUnderLock {
     String leaseTime = LeaseTimes.sentence(lease, lost.lockName());
     String advice = atCommit && !leaseTime.isEmpty() ? LEASE_TIME_ADVICE : "";
     String when = atCommit ? " before the commit, so its transaction is rolled back" : "";
-    return isKnownLost(lease)
-        ? "Lock '%s' was lost (%s)%s"
-            .formatted(lost.lockName(), lost.reason(), when + leaseTime + advice)
+    if (isKnownLost(lease)) {
+      return "Lock '%s' was lost (%s)%s"
+          .formatted(lost.lockName(), lost.reason(), when + leaseTime + advice);
+    }
+    boolean released = lease instanceof StoreLease stored && stored.isReleased();
+    return atCommit && !released
+        ? "Lock '%s' was not renewed in time%s".formatted(lost.lockName(), when)
         : String.valueOf(lost.getMessage());
+  }
+
+  /** Like {@link #warning(Lease)}, but it also says if there was no commit. */
+  static String outcome(Lease lease) {
+    String warning = warning(lease);
+    return warning.isEmpty() ? NO_COMMIT : warning;
   }
 
   /** Adds a {@link #warning} to the failure of a release. */

@@ -6,9 +6,12 @@ import dev.holdfast.guard.fence.lease.GuardedLease;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.PartialCommitException;
+import dev.holdfast.spring.declaration.ResultKind;
+import dev.holdfast.spring.fence.TransactionConnections;
 import dev.holdfast.spring.report.Reporter.Finding;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
+import dev.holdfast.spring.support.Libraries;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
 import java.util.List;
@@ -96,7 +99,19 @@ final class LockGuard extends GuardedLease {
     } else if (!call.keepsWrites() && open != null && releasesEarlyBySetting()) {
       var finding = new Finding(Warning.EARLY_RELEASE, call.method().methodName(), List.of());
       open.findings(call.reporter()).add(finding);
+    } else if (!lock.keepable && call.keepsWrites() && hasWrittenInCallersTransaction()) {
+      var finding =
+          new Finding(Warning.WRITES_BEFORE_FUTURE, call.method().methodName(), List.of());
+      LockedTransaction.of(table).findings(call.reporter()).add(finding);
     }
+  }
+
+  private boolean hasWrittenInCallersTransaction() {
+    return call.method().result() == ResultKind.STAGE
+        && call.method().expectsCommitBeforeRelease()
+        && ThreadTransaction.isOpen()
+        && Libraries.SPRING_JDBC
+        && TransactionConnections.haveWorkSince(sinceNanos);
   }
 
   /** Unlike a method's own {@code release}, the application's default says nothing about it. */

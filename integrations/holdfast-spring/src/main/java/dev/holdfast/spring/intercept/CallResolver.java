@@ -110,7 +110,8 @@ public final class CallResolver {
     Release defaultRelease = releaseSettings.get().defaultRelease();
     if (method.result() != ResultKind.VALUE) {
       OpenTransactions.checkAsynchronous(call, defaultRelease);
-      return call;
+      // It cannot keep its lock, so a write in its caller's transaction is refused instead.
+      return call.within(Map.of(), false, defaultRelease != Release.AFTER_METHOD);
     }
     Coroutines.refuseIfHeldByCoroutine(call);
     // Outside the test, the call's own transaction would end before its lock.

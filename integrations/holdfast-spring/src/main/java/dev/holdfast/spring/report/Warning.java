@@ -136,6 +136,13 @@ public enum Warning {
           + " next holder could overwrite that, so the commit is refused. "
           + Warning.USE_GET_LOCK),
 
+  WRITES_BEFORE_FUTURE(
+      new Rule(ONCE_PER_PLACE, REFUSES_COMMIT),
+      "{0} may have written in its caller''s transaction ({1}), but returns a future, whose lock can"
+          + " end before that is committed. The next holder could overwrite the write, so the commit is"
+          + " refused. Call it outside the transaction, or return the result itself. If the lock"
+          + " protects no rows, declare release = AFTER_METHOD"),
+
   OLD_SNAPSHOT_WRITE(
       new Rule(ONCE_PER_PLACE, REFUSES_COMMIT),
       "{0} has read rows that may be older than lock ''{1}'', so the write that follows is rolled"

@@ -6,6 +6,7 @@ import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.bytecode.SelfCalls;
 import dev.holdfast.spring.declaration.DeclaredTransactions;
+import dev.holdfast.spring.declaration.LockName;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.declaration.ResultKind;
@@ -61,11 +62,13 @@ record LockedChecks(
     Set<String> unfenced = new HashSet<>();
     boolean releasesEarly = false;
     Map<String, LockedMethod> fenced = new HashMap<>();
+    Map<Method, LockedMethod> all = new HashMap<>();
     for (Method method : LockedMethods.annotations(type).keySet()) {
       LockedMethod locked = methods.find(method, type).orElse(null);
       if (locked == null) {
         continue;
       }
+      all.put(method, locked);
       if (locked.options().fenced()) {
         var _ = fencing.of(locked); // Throws if a library is missing.
         fenced.put(SelfCalls.signature(method), locked);
@@ -85,8 +88,8 @@ record LockedChecks(
       checkReadOnly(method, locked);
     }
     Set<String> selfCalls = new HashSet<>();
-    checkSelfCalls(instance, unfenced, false, selfCalls);
-    checkSelfCalls(instance, fenced.keySet(), true, selfCalls);
+    checkSelfCalls(instance, all, unfenced, false, selfCalls);
+    checkSelfCalls(instance, all, fenced.keySet(), true, selfCalls);
     new KotlinChecks(type, instance, reporter, selfCalls).run();
     // Skip lazy beans, which have no instance yet. For them, the first call creates the table of
     // fencing tokens, by which time the database migrations have run.
@@ -115,25 +118,32 @@ record LockedChecks(
     }
   }
 
-  /**
-   * Only warns, even for a fenced method: its other calls are locked, and may be all that matter.
-   */
+  /** Even a fenced method can be exempt: its other calls are locked, and may be all that matter. */
   private void checkLifecycle(Method method) {
     if (isLifecycleCallback(method, beans.getMergedBeanDefinition(beanName))) {
-      reporter.report(Warning.LIFECYCLE_CALLBACK, LockedMethods.describe(method, type));
+      reporter.refuse(Warning.LIFECYCLE_CALLBACK, LockedMethods.describe(method, type));
     }
   }
 
   private void checkSelfCalls(
-      @Nullable Object instance, Set<String> signatures, boolean fenced, Set<String> reported) {
+      @Nullable Object instance,
+      Map<Method, LockedMethod> all,
+      Set<String> signatures,
+      boolean fenced,
+      Set<String> reported) {
     if (signatures.isEmpty()) {
       return;
     }
     BiConsumer<Warning, String> report =
         (problem, detail) -> {
-          // The description of a self-invocation begins with the calling method.
+          // A self-invocation's description begins with its caller, and ends with its callee.
           String place = new Caller(type, detail.split(" ", 2)[0]).place();
-          refuseOrReport(fenced, problem, place, type.getName(), detail);
+          String callee = detail.substring(detail.lastIndexOf(' ') + 1);
+          if (!fenced && problem == Warning.SELF_INVOCATION && mayBeHarmless(all, place, callee)) {
+            reporter.report(problem, place, type.getName(), detail);
+          } else {
+            refuseOrReport(fenced, problem, place, type.getName(), detail);
+          }
           reported.add(detail);
         };
     new SelfCalls(type, signatures, report).scan(instance);
@@ -222,9 +232,7 @@ record LockedChecks(
     if (fenced) {
       throw LockedMethod.unfenceable("A method", bypass.format(place, details));
     }
-    if (bypass == Warning.UNREADABLE_CLASS
-        || bypass == Warning.TRANSACTION_OUTSIDE_LOCK
-        || (bypass == Warning.SELF_INVOCATION && mayBeHarmless(place))) {
+    if (bypass == Warning.UNREADABLE_CLASS || bypass == Warning.TRANSACTION_OUTSIDE_LOCK) {
       reporter.report(bypass, place, details);
     } else {
       reporter.refuse(bypass, place, details);
@@ -235,15 +243,29 @@ record LockedChecks(
    * A locked caller may already hold the lock, and the methods of Object only read. The place does
    * not tell overloads apart, so each of them must qualify.
    */
-  private boolean mayBeHarmless(String place) {
-    Set<Method> locked = LockedMethods.annotations(type).keySet();
+  private boolean mayBeHarmless(Map<Method, LockedMethod> all, String place, String callee) {
+    List<LockedMethod> callees =
+        all.keySet().stream().filter(it -> it.getName().equals(callee)).map(all::get).toList();
     List<Method> callers =
         Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type))
             .filter(it -> !it.isSynthetic() && place.endsWith("." + it.getName()))
             .toList();
     return !callers.isEmpty()
         && callers.stream()
-            .allMatch(it -> locked.contains(it) || ReflectionUtils.isObjectMethod(it));
+            .allMatch(it ->
+                ReflectionUtils.isObjectMethod(it) || mayHoldLocksOfAny(all.get(it), callees));
+  }
+
+  private static boolean mayHoldLocksOfAny(
+      @Nullable LockedMethod caller, List<LockedMethod> callees) {
+    if (caller == null) {
+      return false;
+    }
+    List<LockName> held = caller.declaration().names();
+    return callees.stream()
+        .anyMatch(callee ->
+            callee.declaration().names().stream()
+                .allMatch(name -> held.stream().anyMatch(name::mayEqual)));
   }
 
   /** Whether Spring calls the method to initialize or destroy the bean, always on the target. */

@@ -14,6 +14,7 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -482,14 +483,10 @@ class CircularReferenceTest {
         .contains("UnreachableFencedJob.run() takes no lock");
   }
 
-  static class Initialized implements InitializingBean, DisposableBean {
+  static class Initialized implements InitializingBean {
     @Override
     @Locked("init")
     public void afterPropertiesSet() {}
-
-    @Override
-    @Locked("destroy")
-    public void destroy() {}
   }
 
   static class Declared {
@@ -504,18 +501,35 @@ class CircularReferenceTest {
   }
 
   static class Declaration {
-    @Bean(initMethod = "open")
+    @Bean(initMethod = "open", destroyMethod = "")
+    Declared declared() {
+      return new Declared();
+    }
+  }
+
+  static class Destroyed implements DisposableBean {
+    @Override
+    @Locked("destroy")
+    public void destroy() {}
+  }
+
+  static class InferredDeclaration {
+    @Bean
     Declared declared() {
       return new Declared();
     }
   }
 
   @Test
-  void lifecycleCallbacks_areReported() {
-    start(Initialized.class, Declaration.class).close();
-    assertThat(warnings.messages())
-        .allMatch(it -> it.contains("initializes or destroys its bean"))
-        .map(it -> it.replaceAll(".*\\.(\\w+)\\(\\) is @Locked.*", "$1"))
-        .containsExactlyInAnyOrder("afterPropertiesSet", "destroy", "open", "close");
+  void lifecycleCallbacks_failStartup() {
+    Map.of(
+            Initialized.class, "afterPropertiesSet",
+            Destroyed.class, "destroy",
+            Declaration.class, "open",
+            InferredDeclaration.class, "close")
+        .forEach((bean, method) ->
+            assertThatThrownBy(() -> start(bean))
+                .hasMessageContaining(
+                    method + "() is @Locked and initializes or destroys its bean"));
   }
 }

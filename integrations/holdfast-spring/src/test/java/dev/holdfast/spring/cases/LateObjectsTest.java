@@ -89,7 +89,7 @@ class LateObjectsTest {
   }
 
   static class LockedCaller {
-    @Locked("caller")
+    @Locked("callee")
     public void caller() {
       callee();
     }

@@ -248,6 +248,8 @@ class CallKindsTest extends LockFixture {
     var lost = new LockLostException("lost", "a", store, LossReason.EXPIRED);
     interceptions.loseNextReply("close", lost);
 
-    assertThatThrownBy(() -> service.value(() -> {})).isSameAs(lost);
+    assertThatThrownBy(() -> service.value(() -> {}))
+        .isInstanceOf(LockLostException.class)
+        .hasMessage("lost. Holdfast has seen no commit under this lock");
   }
 }

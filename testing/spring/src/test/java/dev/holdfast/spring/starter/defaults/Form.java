@@ -37,6 +37,18 @@ enum Form {
       work.run();
     }
 
+    @Locked(name = "#{#name}", waitFor = "60s")
+    public CompletableFuture<Void> future(String name, Runnable work) {
+      work.run();
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Locked(name = "#{#name}", release = Locked.Release.AFTER_METHOD)
+    public CompletableFuture<Void> futureWithoutRows(String name, Runnable work) {
+      work.run();
+      return CompletableFuture.completedFuture(null);
+    }
+
     @Async
     public CompletableFuture<Void> task(Runnable work) {
       work.run();

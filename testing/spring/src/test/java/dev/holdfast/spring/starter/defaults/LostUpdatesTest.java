@@ -4,6 +4,7 @@ import static dev.holdfast.spring.starter.getlock.Threads.fromFourThreads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.Lease;
@@ -14,6 +15,7 @@ import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.starter.getlock.Shop;
 import dev.holdfast.spring.starter.getlock.Shop.Access;
 import dev.holdfast.testing.Depth;
@@ -267,6 +269,29 @@ class LostUpdatesTest {
     }
 
     @Test
+    void lossInACallersTransaction_saysThatNothingWasCommitted() {
+      String id = shop.newProduct();
+
+      assertThatThrownBy(() ->
+              shop.transaction(() ->
+                  Form.ANNOTATION.run(
+                      shop,
+                      id,
+                      () ->
+                          shop.sell(
+                              id,
+                              () -> {
+                                revoke(id);
+                                await()
+                                    .pollInSameThread()
+                                    .until(() -> !Locks.currentLease().orElseThrow().isHeld());
+                              }))))
+          .isInstanceOf(LockLostException.class)
+          .hasMessageContainingAll(id, "no commit under this lock");
+      assertThat(shop.stored(id)).isZero();
+    }
+
+    @Test
     void lossAfterACommit_saysThatItIsNotUndone() {
       String id = shop.newProduct();
 
@@ -328,6 +353,37 @@ class LostUpdatesTest {
           }
         }
       }
+    }
+
+    @Test
+    void methodWithAFuture_thatWritesInItsCallersTransaction_isRefused() {
+      String id = shop.newProduct();
+      Form.Methods methods = shop.bean(Form.Methods.class);
+
+      Throwable failure =
+          catchThrowable(
+              () -> shop.transaction(() -> methods.future(id, () -> shop.sell(id)).join()));
+
+      assertRefused(failure, "Methods.future", "returns a future", "AFTER_METHOD");
+      assertThat(shop.stored(id)).isZero();
+    }
+
+    @Test
+    void methodWithAFuture_thatLeavesItsCallerNoProtectedWrite_commits() {
+      String id = shop.newProduct();
+      String log = shop.newProduct();
+      Form.Methods methods = shop.bean(Form.Methods.class);
+
+      shop.transaction(
+          Isolation.READ_COMMITTED,
+          () -> {
+            jdbc.update(WRITE, 1, log);
+            methods.future(id, () -> jdbc.queryForObject(READ, Integer.class, id)).join();
+            methods.future(id, () -> shop.requiresNew(() -> shop.sell(id))).join();
+            methods.futureWithoutRows(id, () -> jdbc.update(WRITE, 2, log)).join();
+          });
+
+      assertThat(List.of(shop.stored(id), shop.stored(log))).containsExactly(1, 2);
     }
 
     @Test
