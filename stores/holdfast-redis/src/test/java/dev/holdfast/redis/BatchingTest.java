@@ -8,9 +8,11 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.session.RedisSession;
 import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.store.support.BatchExtender;
 import dev.holdfast.store.support.BatchExtender.Extension;
 import dev.holdfast.store.support.CallBurst;
@@ -32,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A session combines its concurrent acquires and releases, or extensions, into batches. */
+/** A session combines its concurrent acquires and releases, extensions or checks into batches. */
 class BatchingTest {
   private RedisServer server;
   private RawRedis raw;
@@ -90,6 +92,24 @@ class BatchingTest {
           .isEqualTo(i == 0 ? HoldAnswer.NOT_HOLDING : HoldAnswer.STORED);
     }
     assertThat(raw.commandStats()).containsEntry("evalsha", 3L);
+  }
+
+  @Test
+  void checksOfGrants_areSentInBoundedBatches() throws Exception {
+    assertGranted(acquire(peer, 128));
+    peer.release("r5", "n5");
+    raw.resetStats();
+    List<CompletionStage<ShrinkAnswer>> replies = new ArrayList<>();
+    CallBurst.run(() -> {
+      for (int i = 0; i < 128; i++) {
+        replies.add(peer.session().shrink(Peer.lock("n" + i), new RequestId("r" + i), Request.ALL));
+      }
+    });
+    for (int i = 0; i < 128; i++) {
+      assertThat(Peer.get(replies.get(i)))
+          .isEqualTo(i == 5 ? ShrinkAnswer.NOT_HOLDING : ShrinkAnswer.SHRUNK);
+    }
+    assertThat(raw.commandStats()).containsEntry("evalsha", 2L);
   }
 
   @Test

@@ -71,12 +71,7 @@ public final class DirectLoan {
   /** Called before the application gets an object that leads past the proxy. */
   public void end() throws SQLException {
     intact = false;
-    FencedCall call = connection.transaction().owner();
-    if (connection.transaction().opener.fenceIs(TransactionFence::expose)
-        && call != null
-        && !connection.isReadOnly()) {
-      call.markMayHaveCommitted();
-    }
+    connection.transaction().opener.ifOpen(TransactionFence::expose);
     sendPostponed();
   }
 }

@@ -24,9 +24,6 @@ final class DatabaseHints {
   private volatile @Nullable Set<String> tables;
   private volatile boolean endsUnseen;
 
-  /** Whether a fenced call has reached past the proxy of a direct connection. */
-  volatile boolean exposesDriver;
-
   /** By the query's text. Each discovery of the tables discards them. */
   private final Map<String, Boolean> answers = new ConcurrentHashMap<>();
 

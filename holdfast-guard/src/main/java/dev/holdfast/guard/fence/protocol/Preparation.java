@@ -25,9 +25,6 @@ final class Preparation {
   /** That of the application's transaction; zero if none is set. */
   private Duration idleTimeout = Duration.ZERO;
 
-  /** Whether the transaction lacks its mark, because only the proxy was expected to end it. */
-  private boolean unmarked;
-
   /** Whether an idle timeout may have to be restored. */
   private boolean idleLimited;
 
@@ -37,10 +34,6 @@ final class Preparation {
 
   Duration idleTimeout() {
     return idleTimeout;
-  }
-
-  boolean isUnprepared() {
-    return stage == Stage.UNPREPARED;
   }
 
   boolean isReadOnly() {
@@ -102,7 +95,7 @@ final class Preparation {
         session.run(batch -> beginWork(batch, length, blockingRows(proof)));
       }
       if (length != TransactionLength.STATEMENT) {
-        finishMark();
+        session.mark.finishWithJdbc();
       }
       stage = Stage.PREPARED;
       if (length != TransactionLength.OPEN_ENDED) {
@@ -145,24 +138,11 @@ final class Preparation {
         }
       });
       if (marks) {
-        finishMark();
+        session.mark.finishWithJdbc();
       }
       idleTimeout = idle.isZero() ? idleTimeout : idle;
       stage = Stage.PREPARED;
     }
-  }
-
-  /** A mark that takes a round trip is omitted until code at this address has needed one. */
-  private void finishMark() throws SQLException {
-    unmarked =
-        session.ownership.isDirect() && !session.mark.isInBatch() && !session.hint.exposesDriver;
-    if (!unmarked) {
-      session.mark.finishWithJdbc();
-    }
-  }
-
-  boolean isUnmarked() {
-    return unmarked;
   }
 
   /** An idle transaction on a replica blocks no other holder. */

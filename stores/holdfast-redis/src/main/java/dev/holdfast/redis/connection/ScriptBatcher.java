@@ -8,6 +8,7 @@ import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.store.support.CallBurst;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -15,11 +16,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the script calls of a shard connection in order. The network thread drains a queue of
- * calls, and combines consecutive acquires and releases, or consecutive extensions, into one batch.
- * No call waits for a timer or an earlier reply; those of a {@link CallBurst} wait for its end.
+ * calls, and combines consecutive acquires and releases, extensions or checks into one batch. No
+ * call waits for a timer or an earlier reply; those of a {@link CallBurst} wait for its end.
  *
  * <p>Any thread may add to the queue; {@code drainScheduled} ensures that only one drain runs at a
  * time. The drain runs on the connection's event loop, which has to perform every write anyway.
@@ -51,6 +53,10 @@ final class ScriptBatcher implements ScriptRunner {
   private record StringCall(
       Script script, String[] keys, String[] arguments, CompletableFuture<String> reply)
       implements QueuedCall {
+    @Nullable Script batchScript() {
+      return LockCallBatch.scriptFor(script, arguments);
+    }
+
     @Override
     public void sendUnbatched(ScriptRunner runner) {
       runner
@@ -71,7 +77,7 @@ final class ScriptBatcher implements ScriptRunner {
   @Override
   public CompletionStage<String> run(Script script, String[] keys, String... arguments) {
     if (!queueInUse) {
-      if (!LockCallBatch.supports(script)) {
+      if (LockCallBatch.scriptFor(script, arguments) == null) {
         return unbatchedRunner.run(script, keys, arguments);
       }
       queueInUse = true;
@@ -129,17 +135,16 @@ final class ScriptBatcher implements ScriptRunner {
    */
   private int sendNext() {
     QueuedCall head = queue.remove();
-    if (queue.isEmpty()
-        || !(head instanceof StringCall first)
-        || !LockCallBatch.supports(first.script())) {
+    if (queue.isEmpty() || !(head instanceof StringCall first) || first.batchScript() == null) {
       head.sendUnbatched(unbatchedRunner);
       return 1;
     }
+    Script batchScript = Objects.requireNonNull(first.batchScript());
     List<StringCall> calls = new ArrayList<>();
     calls.add(first);
     while (calls.size() < LockCallBatch.MAX_OPERATIONS
         && queue.peek() instanceof StringCall next
-        && LockCallBatch.combines(first.script(), next.script())
+        && next.batchScript() == batchScript
         && LockCallBatch.haveSameSession(first.arguments(), next.arguments())) {
       queue.remove();
       calls.add(next);
@@ -147,7 +152,7 @@ final class ScriptBatcher implements ScriptRunner {
     if (calls.size() < BATCH_MIN) {
       calls.forEach(call -> call.sendUnbatched(unbatchedRunner));
     } else {
-      LockCallBatch batch = new LockCallBatch(first.script());
+      LockCallBatch batch = new LockCallBatch(batchScript);
       calls.forEach(call -> batch.add(call.keys(), call.arguments()));
       batch
           .call(unbatchedRunner)

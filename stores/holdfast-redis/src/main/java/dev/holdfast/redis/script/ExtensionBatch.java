@@ -59,17 +59,4 @@ public record ExtensionBatch(List<Extension> extensions) {
     }
     return stored;
   }
-
-  /** Expands the script's reply into those of separate calls; an error becomes an empty one. */
-  static List<String> replies(String letters) {
-    return letters
-        .chars()
-        .mapToObj(letter ->
-            switch (letter) {
-              case 's' -> "stored";
-              case 'n' -> "not-holding";
-              default -> "";
-            })
-        .toList();
-  }
 }

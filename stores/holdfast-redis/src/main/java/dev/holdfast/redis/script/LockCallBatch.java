@@ -1,13 +1,16 @@
 package dev.holdfast.redis.script;
 
+import dev.holdfast.spi.Request;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Combines acquire and release calls into one call of {@code batch-locks-1.lua}, or extensions into
- * one of {@code batch-extensions-1.lua}. Not thread-safe.
+ * Combines acquire and release calls into one call of {@code batch-locks-1.lua}, extensions into
+ * one of {@code batch-extensions-1.lua}, or checks of a grant into one of {@code
+ * batch-checks-1.lua}. Not thread-safe.
  */
 public final class LockCallBatch {
   /**
@@ -21,29 +24,29 @@ public final class LockCallBatch {
    */
   private static final int COMMON_ARGUMENTS = 2;
 
-  private final boolean extensions;
+  private static final String ALL_UNITS = Integer.toString(Request.ALL);
+
+  private final Script batchScript;
   private final List<String> keys = new ArrayList<>();
   private final List<String> arguments = new ArrayList<>();
-  // One digit per call: the number of its own arguments. Sent after the common arguments, except
-  // for extensions, which all have the same number.
+  // One digit per call: the number of its own arguments. Sent after the common arguments, and only
+  // for acquires and releases, whose numbers differ.
   private final StringBuilder argumentCounts = new StringBuilder();
 
-  /** Starts an empty batch, for calls of a supported script and of those that combine with it. */
-  public LockCallBatch(Script script) {
-    extensions = script == Script.EXTEND_LEASE_TIME;
+  /** Starts an empty batch for a result of {@link #scriptFor}. */
+  public LockCallBatch(Script batchScript) {
+    this.batchScript = batchScript;
   }
 
-  /** Whether calls of a script can be batched. */
-  public static boolean supports(Script script) {
-    return script == Script.REQUEST_LOCK
-        || script == Script.RELEASE_LOCK
-        || script == Script.EXTEND_LEASE_TIME;
-  }
-
-  /** Whether a call of {@code next} can be in the batch of a supported call of {@code first}. */
-  public static boolean combines(Script first, Script next) {
-    return supports(next)
-        && (first == Script.EXTEND_LEASE_TIME) == (next == Script.EXTEND_LEASE_TIME);
+  /** The script that runs such a call in a batch; null if there is none. */
+  public static @Nullable Script scriptFor(Script script, String[] callArguments) {
+    if (script == Script.REQUEST_LOCK || script == Script.RELEASE_LOCK) {
+      return Script.BATCH_LOCKS;
+    }
+    if (script == Script.RELEASE_SOME_UNITS) {
+      return callArguments[callArguments.length - 1].equals(ALL_UNITS) ? Script.BATCH_CHECKS : null;
+    }
+    return script == Script.EXTEND_LEASE_TIME ? Script.BATCH_EXTENSIONS : null;
   }
 
   /** Whether the arguments of two supported calls name the same session and epoch. */
@@ -72,12 +75,26 @@ public final class LockCallBatch {
    */
   public CompletionStage<List<String>> call(ScriptRunner runner) {
     String[] allKeys = keys.toArray(String[]::new);
-    if (extensions) {
+    if (batchScript != Script.BATCH_LOCKS) {
+      String success = batchScript == Script.BATCH_CHECKS ? "shrunk" : "stored";
       return runner
-          .run(Script.BATCH_EXTENSIONS, allKeys, arguments.toArray(String[]::new))
-          .thenApply(ExtensionBatch::replies);
+          .run(batchScript, allKeys, arguments.toArray(String[]::new))
+          .thenApply(letters -> replies(letters, success));
     }
     arguments.add(COMMON_ARGUMENTS, argumentCounts.toString());
     return runner.runForList(Script.BATCH_LOCKS, allKeys, arguments.toArray(String[]::new));
+  }
+
+  /** Expands a reply of letters into those of separate calls; an error becomes an empty one. */
+  static List<String> replies(String letters, String success) {
+    return letters
+        .chars()
+        .mapToObj(letter ->
+            switch (letter) {
+              case 's' -> success;
+              case 'n' -> "not-holding";
+              default -> "";
+            })
+        .toList();
   }
 }

@@ -23,6 +23,7 @@ public final class Script {
   static final Script ACQUIRE_PLAIN = new Script("take-plain-2.lua");
   static final Script AWAIT_GRACE = new Script("await-grace-3.lua");
   static final Script AWAIT_LATCH = new Script("await-latch-4.lua");
+  static final Script BATCH_CHECKS = new Script("batch-checks-1.lua");
   static final Script BATCH_EXTENSIONS = new Script("batch-extensions-1.lua");
   static final Script BATCH_LOCKS = new Script("batch-locks-1.lua");
   static final Script CANCEL_LATCH_AWAIT = new Script("leave-latch-2.lua");
@@ -74,6 +75,7 @@ public final class Script {
           ACKNOWLEDGE_REVOCATION,
           AWAIT_GRACE,
           AWAIT_LATCH,
+          BATCH_CHECKS,
           BATCH_EXTENSIONS,
           BATCH_LOCKS,
           CHANGE_PERMITS,

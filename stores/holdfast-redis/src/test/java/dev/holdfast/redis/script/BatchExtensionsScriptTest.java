@@ -20,7 +20,7 @@ class BatchExtensionsScriptTest extends ScriptTestBase {
     Object letters =
         fixture.run(
             Script.BATCH_EXTENSIONS, keys.toArray(String[]::new), arguments.toArray(String[]::new));
-    return ExtensionBatch.replies((String) letters);
+    return LockCallBatch.replies((String) letters, "stored");
   }
 
   private long sharerBound(String request) {

@@ -40,7 +40,7 @@ class BatchLocksScriptTest extends ScriptTestBase {
   }
 
   private List<String> batch(String sessionAndEpoch, List<String> operations) {
-    LockCallBatch batch = new LockCallBatch(Script.REQUEST_LOCK);
+    LockCallBatch batch = new LockCallBatch(Script.BATCH_LOCKS);
     operations.forEach(
         operation -> batch.add(keys(operation), arguments(sessionAndEpoch, operation)));
     return batch

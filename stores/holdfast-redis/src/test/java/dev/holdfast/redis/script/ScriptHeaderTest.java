@@ -189,6 +189,7 @@ class ScriptHeaderTest {
                 && script != Script.READ_ACTIVITY
                 && script != Script.LIST_SESSIONS
                 && script != Script.SAMPLE_SWEEP_CANDIDATES
+                && script != Script.BATCH_CHECKS
                 && script != Script.BATCH_EXTENSIONS
                 && script != Script.BATCH_LOCKS);
   }
