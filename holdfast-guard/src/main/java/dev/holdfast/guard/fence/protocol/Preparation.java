@@ -36,6 +36,10 @@ final class Preparation {
     return idleTimeout;
   }
 
+  boolean isUnprepared() {
+    return stage == Stage.UNPREPARED;
+  }
+
   boolean isReadOnly() {
     return stage == Stage.READ_ONLY;
   }

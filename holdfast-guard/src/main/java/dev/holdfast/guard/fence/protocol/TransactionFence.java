@@ -577,17 +577,9 @@ public final class TransactionFence implements AutoCloseable {
     session.ownership.abort();
   }
 
-  /**
-   * Called when the connection stops being {@linkplain SourceKind#DIRECT direct}. Returns whether
-   * the transaction can now commit without a trace.
-   */
-  public boolean expose() {
-    boolean lacksMark = session.ownership.isDirect() && preparation.isUnmarked();
-    if (lacksMark) {
-      session.hint.exposesDriver = true;
-    }
+  /** Called when the connection stops being {@linkplain SourceKind#DIRECT direct}. */
+  public void expose() {
     session.ownership.expose();
-    return lacksMark;
   }
 
   /** Whether a check or rollback has found that the transaction had ended beneath the proxy. */

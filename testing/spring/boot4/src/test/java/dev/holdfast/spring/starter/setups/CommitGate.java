@@ -55,7 +55,7 @@ interface CommitGate extends AutoCloseable {
   /** Holds back the COMMIT message, because MariaDB and MySQL have no deferred triggers. */
   final class InProxy implements CommitGate {
     private static final Pattern UPDATE = Pattern.compile("(?i)update\\W+account\\b");
-    private static final Pattern COMMIT = Pattern.compile("(?i)\\bcommit\\b");
+    private static final Pattern COMMIT = Pattern.compile("(?i)\\bcommit\\b|set autocommit=1");
 
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private volatile Thread updatingConnection;

@@ -49,7 +49,7 @@ class RoundTripsTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @CsvSource({"MARIADB, REDIS, 12", "MARIADB, SQL, 10", "MYSQL, REDIS, 13", "MYSQL, SQL, 14"})
+  @CsvSource({"MARIADB, REDIS, 12", "MARIADB, SQL, 10", "MYSQL, REDIS, 14", "MYSQL, SQL, 15"})
   @CiCases({"MARIADB, REDIS", "MYSQL, REDIS", "MYSQL, SQL"})
   void fencedDeposit_onOtherDatabases_staysWithinItsLimit(Topology on, Store store, int limit) {
     assertFencedDeposit(Setup.on(on, store), limit);
@@ -58,8 +58,8 @@ class RoundTripsTest {
   /** DBCP2 and Agroal add a round trip of their own. */
   @ParameterizedTest
   @CsvSource({
-    "HIKARI, JPA, 13",
-    "DRUID, JDBC, 13",
+    "HIKARI, JPA, 14",
+    "DRUID, JDBC, 14",
     "DRUID_FILTERS, JDBC, 18",
     "DBCP2, JDBC, 18",
     "TOMCAT, JDBC, 17",
@@ -74,11 +74,11 @@ class RoundTripsTest {
   /** The counts exclude the lock's two round trips. */
   @ParameterizedTest
   @CsvSource({
-    "MYSQL, REDIS, 0, 6, 3",
-    "MYSQL, SQL, 0, 7, 7",
+    "MYSQL, REDIS, 0, 7, 3",
+    "MYSQL, SQL, 0, 8, 7",
     "MARIADB, REDIS, 0, 5, 2",
     "MARIADB, SQL, 0, 3, 4",
-    "MYSQL, REDIS, 30, 8, 7"
+    "MYSQL, REDIS, 30, 9, 7"
   })
   @CiCases({"MYSQL, REDIS, 0", "MYSQL, REDIS, 30"})
   void fence_addsTheseRoundTrips_toAWriteAndARead(
