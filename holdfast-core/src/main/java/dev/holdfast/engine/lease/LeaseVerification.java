@@ -72,8 +72,9 @@ final class LeaseVerification {
         }
       } catch (StoreRefusedException refused) {
         handle.requireRemaining(Duration.ZERO);
-        throw lost(
-            "the store has refused to confirm it. " + refused.getMessage(), LossReason.STORE_SAID);
+        LockLostException lost = lost("the store has refused to confirm it", LossReason.STORE_SAID);
+        lost.initCause(refused);
+        throw lost;
       } catch (StoreUnavailableException unavailable) {
         var _ = Blocking.await(new CompletableFuture<>(), RETRY_NANOS, client.context().time());
       }

@@ -94,7 +94,13 @@ public final class LockName {
   public boolean mayEqual(LockName other) {
     String own = leadingText();
     String others = other.leadingText();
-    return own.startsWith(others) || others.startsWith(own);
+    return own.equals(others)
+        || (own.startsWith(others) && !other.isLiteral())
+        || (others.startsWith(own) && !isLiteral());
+  }
+
+  private boolean isLiteral() {
+    return parts.stream().allMatch(LiteralExpression.class::isInstance);
   }
 
   private String leadingText() {

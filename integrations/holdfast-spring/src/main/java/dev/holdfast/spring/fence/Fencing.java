@@ -23,7 +23,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -78,9 +77,6 @@ public final class Fencing {
 
   private final AtomicBoolean prepared = new AtomicBoolean();
 
-  /** Held by {@link #prepareLate}, for a few seconds at most. */
-  private final ReentrantLock firstCall = new ReentrantLock();
-
   // Written once, under this object's monitor.
   private volatile @Nullable Setup setup;
 
@@ -130,31 +126,17 @@ public final class Fencing {
     }
   }
 
-  /** Prepares for code that may never be fenced, if a setting asks for the guard table. */
-  void prepareIfRequested(String place) {
-    if (new FencingStartup(beans).isTableRequested()) {
+  /** Prepares for code that may never be fenced, as far as the settings allow a guard table. */
+  void prepareIfAllowed(String place) {
+    FencingStartup startup = new FencingStartup(beans);
+    if (startup.isTableRequested()) {
       try {
         prepare(place);
       } catch (LockedDeclarationException unfenceable) {
         LOGGER.log(Level.DEBUG, "Fenced calls will be refused", unfenceable);
       }
-    }
-  }
-
-  /** Called before a fenced call that startup could not foresee. */
-  void prepareLate(Supplier<String> methodName) {
-    if (!prepared.get()) {
-      Setup known = setup(methodName);
-      // The other first calls need the table too.
-      firstCall.lock();
-      try {
-        if (!prepared.get()) {
-          new FencingStartup(beans).createTableBesideCaller(known);
-          prepared.set(true);
-        }
-      } finally {
-        firstCall.unlock();
-      }
+    } else if (!prepared.get()) {
+      startup.createTableInMemory(() -> fencer(FencingTimeouts.defaults()));
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.guard.fence.protocol.Fencer;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.spring.JdbcTemplateGuard;
 import dev.holdfast.spi.StoreAddress;
@@ -10,11 +11,13 @@ import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.support.Libraries;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -27,6 +30,7 @@ import org.springframework.beans.factory.config.SingletonBeanRegistry;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SmartDataSource;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /** Finds out whether the guard table is needed and may be created, and creates it. Stateless. */
@@ -67,7 +71,7 @@ record FencingStartup(ListableBeanFactory beans) {
                   + " migration, or set holdfast.jdbc.initialize-schema=always")
               .formatted(known.fencer().tableName()));
     }
-    probe.runInBackground(List.copyOf(others.values()), /* create= */ false);
+    StartupProbe.inBackground(List.copyOf(others.values()), it -> probe.run(it, false));
     String refusal = primary == null ? null : probe.shardingRefusals().get(primary.source);
     if (refusal != null) {
       throw LockedMethod.unfenceable(methodName, refusal);
@@ -75,18 +79,27 @@ record FencingStartup(ListableBeanFactory beans) {
   }
 
   /**
-   * A call inside its caller's transaction cannot create the guard table, so another thread does.
-   * That takes a further connection, so it is skipped unless the settings can allow a table.
+   * Gives an in-memory H2 its guard table, which a call inside its caller's transaction could not
+   * create. It warns of nothing, because the application may never fence.
    */
-  void createTableBesideCaller(Fencing.Setup known) {
-    FencedManager primary = known.primary();
-    boolean embedded =
-        schemaInitialization() == InitializeSchema.EMBEDDED && Libraries.hasClass("org.h2.Driver");
-    // A smart data source may hand out the caller's connection.
-    if (primary != null
-        && (embedded || isTableRequested())
-        && !(primary.source instanceof SmartDataSource)) {
-      newProbe(known).runInBackground(List.of(primary.source), /* create= */ true);
+  void createTableInMemory(Supplier<Fencer> fencer) {
+    if (schemaInitialization() != InitializeSchema.EMBEDDED
+        || !Libraries.hasClass("org.h2.Driver")) {
+      return;
+    }
+    TransactionManager primary = beans.getBeanProvider(TransactionManager.class).getIfUnique();
+    DataSource source = primary == null ? null : TransactionConnections.dataSource(primary);
+    if (source != null && !(source instanceof SmartDataSource)) {
+      Fencer creator = fencer.get();
+      StartupProbe.inBackground(
+          List.of(source),
+          it -> {
+            try (Connection connection = it.getConnection()) {
+              if (creator.createsTable(connection)) {
+                creator.createTable(connection);
+              }
+            }
+          });
     }
   }
 

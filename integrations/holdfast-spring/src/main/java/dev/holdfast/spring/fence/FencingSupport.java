@@ -25,17 +25,13 @@ public final class FencingSupport {
     if (!hasJdbc) {
       throw LockedMethod.unfenceable(method.methodName(), "spring-jdbc is not on the class path");
     }
-    Fencing created = fencing.get();
-    if (!method.isAnnotated()) {
-      created.prepareLate(method::methodName);
-    }
-    return created;
+    return fencing.get();
   }
 
-  /** Creates the guard table for the template's fenced calls, if the application asks for that. */
+  /** Creates the guard table for the template's fenced calls, if the settings allow that. */
   public void prepareTemplate() {
     if (hasJdbc) {
-      fencing.get().prepareIfRequested(LockedMethods.TEMPLATE);
+      fencing.get().prepareIfAllowed(LockedMethods.TEMPLATE);
     }
   }
 }

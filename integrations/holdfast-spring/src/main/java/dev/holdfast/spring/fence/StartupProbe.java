@@ -41,6 +41,11 @@ record StartupProbe(
     void run(Connection connection) throws SQLException;
   }
 
+  /** A step that borrows its own connection. */
+  interface Step {
+    void run(DataSource source) throws SQLException;
+  }
+
   private static final Logger LOGGER = System.getLogger(StartupProbe.class.getName());
 
   /** How long startup waits for databases that it does not need. */
@@ -50,10 +55,10 @@ record StartupProbe(
   private static final Duration SHARDING_WAIT = Duration.ofSeconds(60);
 
   /** Probes each data source on a daemon thread, which its pool's timeout ends at the latest. */
-  void runInBackground(List<DataSource> sources, boolean create) {
+  static void inBackground(List<DataSource> sources, Step step) {
     var threads = Thread.ofPlatform().name("holdfast-fencing-probe").daemon();
     List<Thread> probes =
-        sources.stream().map(it -> threads.start(() -> runQuietly(it, create))).toList();
+        sources.stream().map(it -> threads.start(() -> runQuietly(it, step))).toList();
     Duration wait = ParsingWrappers.hasShardingSphere() ? SHARDING_WAIT : WAIT;
     long startNanos = System.nanoTime();
     try {
@@ -65,9 +70,9 @@ record StartupProbe(
     }
   }
 
-  private void runQuietly(DataSource source, boolean create) {
+  private static void runQuietly(DataSource source, Step step) {
     try {
-      run(source, create);
+      step.run(source);
     } catch (SQLException | RuntimeException unavailable) {
       LOGGER.log(Level.DEBUG, "Cannot probe a data source", unavailable);
     }

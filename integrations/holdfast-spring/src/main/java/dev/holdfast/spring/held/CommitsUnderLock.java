@@ -2,6 +2,7 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.store.support.LeaseTimes;
 import dev.holdfast.store.support.ManagedLease;
@@ -68,6 +69,13 @@ public final class CommitsUnderLock {
 
   /** For a write or a commit that the loss has prevented. */
   static LockLostException explainRejectedWrite(LockLostException lost, Lease lease) {
+    if (lost.getCause() instanceof StoreRefusedException refused) {
+      String message = "Lock '%s' could not be confirmed, so its transaction is rolled back. %s";
+      return withMessage(
+          lost,
+          message.formatted(lost.lockName(), refused.getMessage()),
+          warningAfterRollback(lease));
+    }
     String leaseTime = LeaseTimes.sentence(lease, lost.lockName());
     String message =
         "Lock '%s' was lost (%s) before the commit, so its transaction is rolled back%s"

@@ -94,7 +94,7 @@ public final class CallResolver {
   /** Returns the calls of a group's workers, by lock name. Looks the client up at the first. */
   public Function<String, LockedCall> ofWorker(LockedMethod method) {
     if (method.options().fenced()) {
-      var _ = fencing.of(method); // Throws now if nothing can be fenced.
+      var _ = fencing.of(method); // Throws now if a library is missing.
     }
     Supplier<LockClient> client = SingletonSupplier.of(() -> client(""));
     return name -> newCall(method, client.get(), List.of(name));

@@ -182,17 +182,16 @@ class HoldfastTemplateTest extends CallsFixture {
   }
 
   @Test
-  void firstFencedCall_createsTheGuardTableInMemory_alsoInsideATransaction() {
+  void injectedTemplate_canFenceATransactionInMemory_withoutASetting() {
     context.register(LastWork.class);
     start();
-    assertThat(new JdbcTemplate(database).queryForList("SHOW TABLES")).hasSize(1);
 
     inTransaction(() -> {
-      query();
+      sell();
       holdfast.lock("a").fenced().release(Release.AFTER_TRANSACTION).run(this::sell);
     });
 
-    assertThat(sales()).isOne();
+    assertThat(sales()).isEqualTo(2);
   }
 
   @Test

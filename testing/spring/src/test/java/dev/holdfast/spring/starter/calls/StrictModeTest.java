@@ -153,7 +153,10 @@ class StrictModeTest extends CallsFixture {
       Orders lenientOrders = lenient.startOrders();
       assertStrictFailure(
           () -> inTransaction(() -> orders.pay(1, this::sell).join()), "Orders.pay");
-      lenient.inTransaction(() -> lenientOrders.pay(1, lenient::sell).join());
+      lenient.inTransaction(() -> {
+        lenientOrders.pay(1, () -> {}).join();
+        lenient.sell();
+      });
       assertThat(lenient.sales()).isOne();
     } finally {
       lenient.close();

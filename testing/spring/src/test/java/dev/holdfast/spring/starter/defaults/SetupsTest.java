@@ -12,6 +12,7 @@ import dev.holdfast.spring.starter.getlock.Shop;
 import dev.holdfast.spring.starter.getlock.Shop.Access;
 import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RawDatabase;
+import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -164,6 +165,28 @@ class SetupsTest {
           Form.ANNOTATION.run(
               shop, id, () -> shop.sell(id, () -> LosingStoresTest.deleteKeys(redis, id))));
       assertThat(shop.stored(id)).isEqualTo(4);
+    }
+  }
+
+  @Test
+  void storeThatRefusesTheConfirmation_failsTheCommit_andIsQuoted() {
+    try (Shop shop = Shops.start(Database.H2.create(), Access.JDBC, redis.uri(), List.of());
+        RawRedis raw = redis.raw()) {
+      String id = shop.newProduct();
+      Runnable sale =
+          () -> {
+            raw.command("ACL", "SETUSER", "default", "-eval", "-evalsha");
+            try {
+              shop.transaction(() -> shop.sell(id));
+            } finally {
+              raw.command("ACL", "SETUSER", "default", "+@all");
+            }
+          };
+
+      assertThatThrownBy(() -> Form.ANNOTATION.run(shop, id, sale))
+          .isInstanceOf(LockLostException.class)
+          .hasMessageContainingAll(id, "could not be confirmed", "NOPERM");
+      assertThat(shop.stored(id)).isZero();
     }
   }
 

@@ -41,6 +41,16 @@ class StartupTest {
     public void sell(String id) {}
   }
 
+  static class CallOfALongerName {
+    @Locked("report")
+    public void report() {
+      mail();
+    }
+
+    @Locked("report-mail")
+    public void mail() {}
+  }
+
   static class Seeding implements InitializingBean {
     @Override
     @Locked("product")
@@ -67,7 +77,13 @@ class StartupTest {
 
   @ParameterizedTest
   @ValueSource(
-      classes = {SelfCall.class, FinalMethod.class, CallOfAnotherLock.class, Seeding.class})
+      classes = {
+        SelfCall.class,
+        FinalMethod.class,
+        CallOfAnotherLock.class,
+        CallOfALongerName.class,
+        Seeding.class
+      })
   void methodThatBypassesItsProxy_failsStartup_unlessItIsExempt(Class<?> bean) {
     assertThatThrownBy(() -> start(bean, "logging.level.root=off").close())
         .isInstanceOf(LockedDeclarationException.class)

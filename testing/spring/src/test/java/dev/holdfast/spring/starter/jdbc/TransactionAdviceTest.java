@@ -83,7 +83,7 @@ class TransactionAdviceTest {
       List.of(
           new Mistake(CALLS, "REPEATABLE_READ", Loss.REFUSED, FIRST, TEMPLATE_OUTSIDE, ISOLATION),
           new Mistake(CALLS, "READ_COMMITTED", Loss.PREVENTED),
-          new Mistake("FUTURE", "READ_COMMITTED", Loss.ALWAYS, OUTSIDE),
+          new Mistake("FUTURE", "READ_COMMITTED", Loss.REFUSED, OUTSIDE),
           new Mistake("UNLOCK, CLOSE", "", Loss.REFUSED, GET_LOCK, GET_LOCK_FIRST),
           new Mistake(
               CALLS + ", FOR_TRANSACTION, GET_LOCK",
@@ -154,7 +154,7 @@ class TransactionAdviceTest {
           new Mistake(
               "FUTURE",
               "KEEP_BY_DEFAULT READ_COMMITTED",
-              Loss.ALWAYS,
+              Loss.REFUSED,
               new Remedy(
                   "outside any such transaction, and declare release = AFTER_METHOD",
                   "OUTSIDE AFTER_METHOD")),
