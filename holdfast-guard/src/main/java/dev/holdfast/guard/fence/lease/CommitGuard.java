@@ -166,7 +166,7 @@ public final class CommitGuard {
       }
       lock().stopAwaiting(keys(leases), readOnly);
     }
-    return wait != Wait.NONE
+    return wait == Wait.ENDED
         && isOpen
         && SqlTransactions.status(connection) == Status.IN_TRANSACTION;
   }
@@ -321,15 +321,19 @@ public final class CommitGuard {
         && !idle.isReadOnly()
         && StatementTransaction.fits(kind, sql, batch, tracker.dialect())) {
       var _ = validLeases(transaction);
-      return StatementTransaction.run(
-          idle,
-          statement,
-          () -> {
-            Object result = execution.run();
-            check(transaction);
-            transaction.needed.forEach(GuardedLease::onCommit);
-            return result;
-          });
+      try {
+        return StatementTransaction.run(
+            idle,
+            statement,
+            () -> {
+              Object result = execution.run();
+              check(transaction);
+              transaction.needed.forEach(GuardedLease::onCommit);
+              return result;
+            });
+      } finally {
+        lock().release(/* mayCloseResults= */ false);
+      }
     }
     lock().lastStatement = statement;
     try {

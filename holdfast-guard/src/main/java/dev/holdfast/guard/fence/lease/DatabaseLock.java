@@ -54,7 +54,7 @@ public final class DatabaseLock {
   private final SqlDialect dialect;
   private final KnownServer server;
 
-  /** Guards the next three fields. The lease's thread may have passed the connection on. */
+  /** Guards the next four fields. The lease's thread may have passed the connection on. */
   private final ReentrantLock mutex = new ReentrantLock();
 
   /** The keys that the session may hold until it releases them, and its physical connection. */
@@ -65,10 +65,10 @@ public final class DatabaseLock {
   /** Whether no open work needs them. */
   private boolean lingers;
 
-  private int readerSlot;
-
   /** The grants for whose leases the open transaction has taken keys. */
   private final Set<GrantCommits> committing = new HashSet<>(2);
+
+  private int readerSlot;
 
   /** The server's id of the session that has taken keys for the open work; otherwise zero. */
   private volatile long session;
@@ -226,10 +226,16 @@ public final class DatabaseLock {
   }
 
   private void countCommit(List<LeaseKey> leases) {
-    for (LeaseKey lease : leases) {
-      if (committing.add(lease.grant())) {
-        lease.grant().onTaken();
+    List<GrantCommits> grants = leases.stream().map(LeaseKey::grant).toList();
+    mutex.lock();
+    try {
+      for (GrantCommits grant : grants) {
+        if (committing.add(grant)) {
+          grant.onTaken();
+        }
       }
+    } finally {
+      mutex.unlock();
     }
   }
 
@@ -238,8 +244,13 @@ public final class DatabaseLock {
    * progress, so the later holders of its grants keep probing.
    */
   void onEndedOnServer() {
-    committing.forEach(GrantCommits::onEnded);
-    committing.clear();
+    mutex.lock();
+    try {
+      committing.forEach(GrantCommits::onEnded);
+      committing.clear();
+    } finally {
+      mutex.unlock();
+    }
   }
 
   /** Whether the lock has shown that the driver reaches the server without a proxy. */
@@ -330,6 +341,7 @@ public final class DatabaseLock {
   void release(boolean mayCloseResults) {
     mutex.lock();
     try {
+      committing.clear();
       List<Long> keys = List.copyOf(held);
       if (keys.isEmpty()
           || tryRelease(keys)
