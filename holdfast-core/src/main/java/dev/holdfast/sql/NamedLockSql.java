@@ -37,7 +37,8 @@ public enum NamedLockSql {
       }
       // Two probes can also collide with each other, but only writers hold a share.
       String listing =
-          ("SELECT pid, hashtext(virtualtransaction) FROM pg_locks WHERE locktype = 'advisory'"
+          ("SELECT pid, classid::bigint * 4294967296 + objid::bigint FROM pg_locks"
+                  + " WHERE locktype = 'advisory'"
                   + " AND granted AND mode = 'ShareLock' AND objsubid = 1"
                   + " AND pid <> pg_backend_pid()"
                   + " AND database = (SELECT oid FROM pg_database WHERE datname = current_database())"
@@ -132,8 +133,8 @@ public enum NamedLockSql {
     }
   };
 
-  /** A session that holds a key. The detail tells its holds apart, as far as that is possible. */
-  public record Holder(long session, long detail) {}
+  /** A session that holds a key. One hold can span several of its transactions. */
+  public record Holder(long session, long key) {}
 
   /** The session that has asked for keys, and whether it has got all of them. */
   public record Attempt(long session, boolean isComplete, boolean needsRelease) {}

@@ -50,6 +50,34 @@ class LostUpdatesTest {
     PostgresqlJpa() {
       super(Database.POSTGRESQL, Access.JPA);
     }
+
+    /** Its lock belongs to the session, and so outlasts each of the procedure's transactions. */
+    @Test
+    void procedureThatCommits_isAwaitedUntilItsEnd() {
+      Database.jdbc(url)
+          .execute(
+              "CREATE PROCEDURE store_sold_late(n INT, k VARCHAR(40)) LANGUAGE plpgsql AS 'BEGIN"
+                  + " COMMIT; PERFORM pg_sleep(0.5); UPDATE product SET sold = n WHERE id = k; END'");
+      String id = shop.newProduct();
+      var successor = new AtomicReference<Successor>();
+
+      Throwable failure =
+          catchThrowable(() ->
+              Form.TEMPLATE.run(
+                  shop,
+                  id,
+                  () -> {
+                    int sold = jdbc.queryForObject(READ, Integer.class, id);
+                    Stall.IN_COMMIT.plan(() -> {
+                      revoke(id);
+                      successor.set(new Successor(rival, id, id).awaitItsRead());
+                    });
+                    jdbc.update("CALL store_sold_late(?, ?)", sold + 1, id);
+                  }));
+
+      assertThat(successor.get().sale).succeedsWithin(TIMEOUT);
+      assertThat(shop.stored(id)).as("after %s", failure).isEqualTo(2);
+    }
   }
 
   @Nested
