@@ -316,8 +316,8 @@ public @interface Locked {
 
   /**
    * Whether the database checks the lock's token, which also covers lagging replicas and a store
-   * with two primaries. That needs every caller of the name to be fenced. In all other cases,
-   * fenced and unfenced callers protect each other.
+   * with two primaries. That needs every caller of the name to be fenced. Fenced and unfenced
+   * callers still wait for each other's commits.
    *
    * <p>Before the first JDBC statement on the method's thread, the fencing token is recorded in the
    * lock's guard row, a database row that stores the lock's highest token. Both the token and the

@@ -22,7 +22,6 @@ public final class CommitsUnderLock {
       ". Other work has run under this lock, and may have been committed" + NO_RETRY;
 
   private static final String NO_COMMIT = ". Holdfast has seen no commit under this lock";
-  private static final String RETRY = ", so you can retry the call unless it has other effects";
   private static final String RENEWAL_ADVICE = ". Omit the lease time, so that the lock is renewed";
   private static final String LEASE_TIME_ADVICE =
       ". A lease time must last until the unlock, and atMost until the commit. After the unlock,"
@@ -84,7 +83,7 @@ public final class CommitsUnderLock {
                 lost.reason(),
                 leaseTime + (leaseTime.isEmpty() ? "" : RENEWAL_ADVICE));
     String warning = warningAfterRollback(lease);
-    return withMessage(lost, message, warning.isEmpty() ? NO_COMMIT + RETRY : warning);
+    return withMessage(lost, message, warning.isEmpty() ? NO_COMMIT : warning);
   }
 
   /** The lease's own message is meant for work that has yet to start. */
@@ -98,7 +97,7 @@ public final class CommitsUnderLock {
     }
     boolean released = lease instanceof StoreLease stored && stored.isReleased();
     return atCommit && !released
-        ? "Lock '%s' was not renewed in time%s".formatted(lost.lockName(), when)
+        ? "Lock '%s' may have been lost%s".formatted(lost.lockName(), when)
         : String.valueOf(lost.getMessage());
   }
 
