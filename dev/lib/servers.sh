@@ -3,7 +3,6 @@
 #
 #   ensure_valkey   exports HOLDFAST_TEST_VALKEY, the path of valkey-server
 #   ensure_redis8   exports HOLDFAST_TEST_REDIS8, the path of a redis-server of version 8
-#   ensure_redis626 exports HOLDFAST_TEST_REDIS626, the path of a redis-server of version 6.2.6
 #   ensure_mysql    exports HOLDFAST_TEST_MYSQL, the path of a mysqld of MySQL 8.4
 #   ensure_postgres exports HOLDFAST_TEST_POSTGRES, the path of a postgres of version 18
 #   ensure_newest_etcd exports HOLDFAST_TEST_ETCD, the path of the etcd of Debian unstable
@@ -22,11 +21,6 @@ ensure_valkey() {
 ensure_redis8() {
   HOLDFAST_TEST_REDIS8=$(_conda_program redis-server 8.8.0 "${HOLDFAST_TEST_REDIS8:-}") &&
     export HOLDFAST_TEST_REDIS8
-}
-
-ensure_redis626() {
-  HOLDFAST_TEST_REDIS626=$(_conda_program redis-server 6.2.6 "${HOLDFAST_TEST_REDIS626:-}") &&
-    export HOLDFAST_TEST_REDIS626
 }
 
 ensure_mysql() {

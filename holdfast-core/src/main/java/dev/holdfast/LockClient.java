@@ -395,9 +395,9 @@ public interface LockClient extends AutoCloseable {
    * not released: it is reported lost with {@link LossReason#EXPIRED}, and expires in the store
    * within the session TTL.
    *
-   * <p>Returns at once if nothing is held, unless Redis with {@code longestTtl} is failing over: it
-   * then uses up to 15 s of {@code grace} to reach the new primary. Blocks for a few seconds beyond
-   * {@code grace} if the store does not respond; not interruptible.
+   * <p>Returns at once if nothing is held, unless Redis is failing over: it then uses up to 15 s of
+   * {@code grace} to reach the new primary. Blocks for a few seconds beyond {@code grace} if the
+   * store does not respond; not interruptible.
    *
    * @param grace how long to wait for holders, not negative
    * @throws IllegalArgumentException if it is negative

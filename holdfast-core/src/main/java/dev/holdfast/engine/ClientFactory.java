@@ -24,7 +24,6 @@ import dev.holdfast.store.moving.MovingStore;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.ClientThreads;
 import dev.holdfast.store.support.SlowStart;
-import dev.holdfast.store.support.TtlLimit;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -69,9 +68,6 @@ public final class ClientFactory {
     boolean connected = false;
     try {
       EngineContext context = createContext(stores, address, options, closeActions, threads);
-      if (context.store() instanceof TtlLimit limit) {
-        limit.checkTtl(ttl);
-      }
       connectStore(context, options, !release.lockCache().isZero());
       LockClient client =
           new HoldfastClient(

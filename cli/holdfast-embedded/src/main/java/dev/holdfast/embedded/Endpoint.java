@@ -48,10 +48,10 @@ record Endpoint(int port, String password) {
 
   /**
    * The connect timeout is long, because a slow connection to a local server means only that the
-   * machine is busy.
+   * machine is busy. The server keeps its data across a restart, so it needs no grace period.
    */
   String uriWithPassword() {
-    return "redis://:" + password + "@" + HOST + ":" + port + "?connectTimeout=30s";
+    return "redis://:" + password + "@" + HOST + ":" + port + "?connectTimeout=30s&longestTtl=0s";
   }
 
   @Override

@@ -111,7 +111,7 @@ public final class SharedRedis implements AutoCloseable {
   /**
    * The address for connecting. It contains the password, so do not print or log it.
    *
-   * @return a URI such as {@code redis://:secret@127.0.0.1:40123?connectTimeout=30s}
+   * @return a URI such as {@code redis://:secret@127.0.0.1:40123?connectTimeout=30s&longestTtl=0s}
    */
   public String uriWithPassword() {
     return endpoint.uriWithPassword();

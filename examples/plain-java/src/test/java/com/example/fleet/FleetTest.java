@@ -35,7 +35,9 @@ class FleetTest {
   @BeforeEach
   void start() {
     redis = RedisServer.start();
-    clients = List.of(LockClient.connect(redis.uri()), LockClient.connect(redis.uri()));
+    // Otherwise, a restart would pause grants for 33 s.
+    String address = redis.uri() + "?longestTtl=0s";
+    clients = List.of(LockClient.connect(address), LockClient.connect(address));
   }
 
   @AfterEach

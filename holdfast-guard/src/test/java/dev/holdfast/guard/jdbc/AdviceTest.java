@@ -155,7 +155,7 @@ class AdviceTest {
       Lease lease = holder.lock("a").acquire(WAIT);
       assertThat(check(lease)).hasMessageContaining("tokens are behind");
 
-      redis.raw().command("FLUSHALL");
+      redis.raw().command("DEL", "{hf:0}:l:a");
       assertThat(check(lease).advice()).isEmpty();
     }
   }

@@ -81,7 +81,8 @@ class ConcurrentWritersTest {
       Row before = database.row(level);
       Row after = Row.parse(before.key(), before.version() + 1, before.fence(), new byte[0]);
       List<RowWrite> write = List.of(new RowWrite(before, after));
-      Condition always = new Condition(Long.MAX_VALUE, null, false, OptionalLong.empty());
+      Condition always =
+          new Condition(Long.MAX_VALUE, null, false, OptionalLong.empty(), database.serverNumber());
       Tables winner = database.beginTransaction();
       Connection connection = database.closeLater(pool(database, level).getConnection());
       Tables loser = new Tables(new Sql(connection), winner.dialect(), winner.names());

@@ -78,7 +78,8 @@ class DeploymentTest {
       assertThat(finding(running, "replication").status()).isEqualTo(Status.OK);
 
       database.update("SET GLOBAL group_replication_consistency = EVENTUAL");
-      assertThat(database.client().storeWarnings()).anyMatch(each -> each.contains("=EVENTUAL"));
+      assertThat(database.client("longestTtl=0s").storeWarnings())
+          .anyMatch(each -> each.contains("=EVENTUAL"));
 
       database.update("SET GLOBAL group_replication_single_primary_mode = OFF");
       assertRefused(database::client, "multi-primary");

@@ -19,11 +19,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Checks the timeouts that the production page gives for a distant database. */
+/** Checks the timeouts that the manual gives for a distant database. */
 @Tag("slow")
 @Tag("full")
 class DistantDatabaseTest {
-  private static final ManualPage PAGE = ManualPage.read("docs/production.md");
+  private static final ManualPage PAGE = ManualPage.read("docs/stores/sql.md");
 
   @ParameterizedTest
   @CsvSource({

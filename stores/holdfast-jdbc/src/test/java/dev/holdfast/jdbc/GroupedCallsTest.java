@@ -32,13 +32,15 @@ class GroupedCallsTest extends InterceptedSession {
     Tables tables = database.direct();
     long now = database.clock();
     tables.sessions().raiseFloor(now);
+    long server = database.serverNumber();
     OptionalLong anyFloor = OptionalLong.empty();
     List<Condition> violated =
         List.of(
-            new Condition(now, null, false, anyFloor),
-            new Condition(Long.MAX_VALUE, "ended", false, anyFloor),
-            new Condition(Long.MAX_VALUE, null, false, OptionalLong.of(now - 1)));
-    Condition met = new Condition(Long.MAX_VALUE, null, false, OptionalLong.of(now));
+            new Condition(now, null, false, anyFloor, server),
+            new Condition(Long.MAX_VALUE, "ended", false, anyFloor, server),
+            new Condition(Long.MAX_VALUE, null, false, OptionalLong.of(now - 1), server),
+            new Condition(Long.MAX_VALUE, null, false, anyFloor, server + 1));
+    Condition met = new Condition(Long.MAX_VALUE, null, false, OptionalLong.of(now), server);
 
     for (List<String> names : List.of(List.of("single"), List.of("a", "b"))) {
       // An insert, an update that keeps the fence column, and one that changes it.

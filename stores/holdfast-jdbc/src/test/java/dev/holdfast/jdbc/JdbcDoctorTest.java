@@ -247,8 +247,10 @@ class JdbcDoctorTest {
     tables.run(t -> t.sql().update(statement));
   }
 
+  /** Turns the pause after a promotion off, which makes the doctor rate the replication. */
   private static Map<String, StoreFinding> diagnose(String url) {
-    try (LockClient client = LockClient.builder(url + PATIENT).lazyConnect(true).connect()) {
+    try (LockClient client =
+        LockClient.builder(url + PATIENT + "&longestTtl=0s").lazyConnect(true).connect()) {
       return diagnose(client);
     }
   }

@@ -58,7 +58,8 @@ class KeptFenceTest {
         LockRules.grantWaiters(edited);
         grants.add(new RowWrite(row, edited.toRow()));
       }
-      Condition inTime = new Condition(Long.MAX_VALUE, null, true, OptionalLong.empty());
+      Condition inTime =
+          new Condition(Long.MAX_VALUE, null, true, OptionalLong.empty(), database.serverNumber());
 
       for (Sql transaction : checked) {
         assertThat(database.direct().writer().write(grants, inTime)).containsOnly(Outcome.BLOCKED);

@@ -72,7 +72,7 @@ class LoginTest {
         assertThat(holder.countDownLatch("start").getCount()).isZero();
       }
     }
-    assertThat(database.count(database.sessionTable())).isZero();
+    assertThat(database.sessionRows()).isZero();
   }
 
   @OnEachDatabase

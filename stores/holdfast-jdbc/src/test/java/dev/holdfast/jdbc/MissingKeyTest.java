@@ -8,6 +8,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.RowWrite;
 import dev.holdfast.jdbc.table.RowWriter.Condition;
 import dev.holdfast.jdbc.table.RowWriter.Outcome;
@@ -28,8 +29,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A table loses a key under running clients, as after a restore that has failed. */
 class MissingKeyTest {
 
-  private static final Condition ALWAYS =
-      new Condition(Long.MAX_VALUE, null, false, OptionalLong.empty());
+  private static Condition always(Tables tables) throws SQLException {
+    String number =
+        tables.dialect() == Dialect.POSTGRESQL
+            ? "(date_part('epoch', pg_postmaster_start_time()) * 1000000)::bigint"
+            : "@@global.server_id";
+    long server = Long.parseLong(tables.sql().queryString("SELECT " + number));
+    return new Condition(Long.MAX_VALUE, null, false, OptionalLong.empty(), server);
+  }
 
   @OnEachDialect
   void insertsAndUpdates_areRefused_untilTheAdviceWasFollowed(StoreFixture database)
@@ -157,7 +164,8 @@ class MissingKeyTest {
       Row second = Row.parse(absent.key(), 2, 0, new byte[0]);
 
       for (RowWrite write : List.of(new RowWrite(absent, first), new RowWrite(first, second))) {
-        assertThat(tables.writer().write(List.of(write), ALWAYS)).containsExactly(Outcome.WRITTEN);
+        assertThat(tables.writer().write(List.of(write), always(tables)))
+            .containsExactly(Outcome.WRITTEN);
       }
 
       // A transaction keeps its locks on the indexes that the planner has considered.
@@ -243,7 +251,7 @@ class MissingKeyTest {
   private static List<Outcome> insert(Tables tables, String name) throws SQLException {
     Row absent = Row.absent(StoreFixture.keyOf(name));
     RowWrite write = new RowWrite(absent, Row.parse(absent.key(), 1, 0, new byte[0]));
-    return tables.writer().write(List.of(write), ALWAYS);
+    return tables.writer().write(List.of(write), always(tables));
   }
 
   /** Runs enough cycles for the server to keep the plans of their statements. */

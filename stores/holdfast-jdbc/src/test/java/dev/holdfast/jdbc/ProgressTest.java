@@ -158,7 +158,7 @@ class ProgressTest {
     TestSession.await(session.spi().close());
 
     assertThat(release).isNotCompletedExceptionally();
-    assertThat(database.count(database.sessionTable())).isZero();
+    assertThat(database.sessionRows()).isZero();
   }
 
   @OnEachDatabase
@@ -325,7 +325,7 @@ class ProgressTest {
     });
     client.close();
 
-    assertThat(database.count(database.sessionTable())).isZero();
+    assertThat(database.sessionRows()).isZero();
     assertThat(database.session().send(tryOnce("39-499")))
         .isInstanceOf(RequestAnswer.Granted.class);
   }

@@ -11,8 +11,10 @@ import dev.holdfast.LockListener;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.state.Entry;
+import dev.holdfast.jdbc.store.JdbcStoreProvider;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.spi.RenewAnswer;
+import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.server.DatabaseProgram;
@@ -20,13 +22,17 @@ import dev.holdfast.testing.server.DatabaseServer;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A PostgreSQL primary crashes and its standby is promoted. Clients have both in their address. */
+/**
+ * A PostgreSQL primary crashes and its standby is promoted. Clients have both in their address, and
+ * have turned off the pause that {@link LossyPromotionTest} covers.
+ */
 @Tag("slow")
 class PromotionTest {
 
@@ -129,7 +135,7 @@ class PromotionTest {
     assertThat(database.count("pg_stat_activity WHERE wait_event = 'SyncRep'")).isPositive();
     assertThat(database.row("job").exists()).isFalse();
     promote();
-    database.sessionAt(tables.uriThrough(standby.port())).acquire("job");
+    database.sessionAt(tables.uriThrough(standby.port()) + "&longestTtl=0s").acquire("job");
   }
 
   @Test
@@ -137,7 +143,9 @@ class PromotionTest {
       throws Exception {
     PGSimpleDataSource address = (PGSimpleDataSource) database.dataSource();
     StatementInterceptor network = new StatementInterceptor(address);
-    RawSession session = database.session(network.dataSource());
+    StoreAddress options = database.dataSourceAddress().with(Map.of("longestTtl", "0s"));
+    RawSession session =
+        database.closeLater(new RawSession(new JdbcStoreProvider(network.dataSource()), options));
     stopReplication();
     assertThat(database.connectTo(standby).sql().queryString("SELECT pg_promote()")).isEqualTo("t");
     address.setUrl(standby.jdbcUrl());
@@ -158,7 +166,8 @@ class PromotionTest {
 
   private LockClient client() {
     String host = "127.0.0.1:" + primary.port();
-    String uri = tables.uri().replace(host, host + ",127.0.0.1:" + standby.port());
+    String uri =
+        tables.uri().replace(host, host + ",127.0.0.1:" + standby.port()) + "&longestTtl=0s";
     return database.closeLater(
         LockClient.builder(StoreFixture.patient(uri)).sessionTtl(TTL).connect());
   }

@@ -36,6 +36,6 @@ class SafeUpdatesTest {
     RawSession session = database.session();
     assertThat(session.renewHolding(session.acquire("job"))).isEqualTo(RenewAnswer.RENEWED);
     Waits.await("the sweep").until(() -> !database.row("old").exists());
-    assertThat(database.count(database.sessionTable())).isOne();
+    assertThat(database.sessionRows()).isOne();
   }
 }

@@ -123,7 +123,7 @@ class SemisynchronousTest {
   private static String warnings(String uri) {
     // So would the driver's CREATE DATABASE IF NOT EXISTS.
     String address = uri.replace("createDatabaseIfNotExist=true", "createDatabaseIfNotExist=false");
-    try (LockClient client = LockClient.connect(StoreFixture.patient(address))) {
+    try (LockClient client = LockClient.connect(StoreFixture.patient(address + "&longestTtl=0s"))) {
       return String.join("\n", client.storeWarnings());
     }
   }

@@ -80,7 +80,7 @@ class SessionExpiryTest {
     Request successor = rival.acquire("job");
 
     assertThat(holder.renew()).isEqualTo(RenewAnswer.GONE);
-    assertThat(database.count(database.sessionTable())).isOne();
+    assertThat(database.sessionRows()).isOne();
     assertThat(database.row("job").entries()).extracting(Entry::id).containsExactly(successor.id());
   }
 

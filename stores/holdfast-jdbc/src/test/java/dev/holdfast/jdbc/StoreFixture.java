@@ -169,6 +169,16 @@ final class StoreFixture implements AutoCloseable {
         .until(() -> direct().serverIdentity().equals(direct().serverIdentity()));
   }
 
+  /** Counts the rows of the session table, except those that name the primary. */
+  long sessionRows() throws SQLException {
+    return count(sessionTable() + " WHERE id < 'p'");
+  }
+
+  /** Returns the number that writes must name. */
+  long serverNumber() throws SQLException {
+    return direct().reader().read(List.of(), List.of(), List.of()).server();
+  }
+
   /** The server's time in microseconds. */
   long clock() throws SQLException {
     return direct().reader().read(List.of(), List.of(), List.of()).clock();

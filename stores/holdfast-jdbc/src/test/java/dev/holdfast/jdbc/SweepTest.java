@@ -78,7 +78,7 @@ class SweepTest {
     database.awaitEntries("abandoned", 0);
     database.awaitEntries("held", 1);
     assertThat(database.row("held").entries()).extracting(Entry::id).containsExactly(held.id());
-    assertThat(database.count(database.sessionTable())).isEqualTo(2);
+    assertThat(database.sessionRows()).isEqualTo(2);
     assertThat(database.tables().sessions()).containsExactlyInAnyOrder(live.id(), sweeper.id());
 
     ageAllRows(database);

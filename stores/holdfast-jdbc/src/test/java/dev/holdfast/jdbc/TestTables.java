@@ -6,7 +6,6 @@ import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.Schema;
-import dev.holdfast.jdbc.table.SessionTable;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.jdbc.table.SqlFunction;
 import dev.holdfast.jdbc.table.TableNames;
@@ -87,7 +86,7 @@ final class TestTables implements AutoCloseable {
               .query(
                   "SELECT id FROM " + names.session(), row -> new String(row.getBytes(1), UTF_8));
       all.removeAll(t.sessions().expired(Integer.MAX_VALUE));
-      all.remove(SessionTable.FLOOR_ID);
+      all.removeIf(id -> !id.contains("-"));
       return all;
     });
   }

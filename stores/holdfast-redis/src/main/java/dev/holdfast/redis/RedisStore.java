@@ -8,11 +8,9 @@ import dev.holdfast.redis.connection.ConnectionManager;
 import dev.holdfast.redis.connection.ShardReconnector;
 import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.redis.error.RedisErrors;
-import dev.holdfast.redis.grace.MissingOptionWarning;
 import dev.holdfast.redis.grace.PauseMeter;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
-import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.redis.redisson.HashCommands;
 import dev.holdfast.redis.redisson.RedissonSession;
@@ -34,7 +32,6 @@ import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.GrantsPausedException;
 import dev.holdfast.store.support.PausesGrants;
 import dev.holdfast.store.support.ReplacesConnections;
-import dev.holdfast.store.support.TtlLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +41,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Locks are stored in Holdfast's own key layout. With {@code layout=redisson}, they also use the
  * hashes of the Redisson library, so that clients of both libraries exclude each other.
  */
-final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, PausesGrants {
+final class RedisStore implements LockStore, ReplacesConnections, PausesGrants {
 
   /**
    * How many shards {@link #connect()} tries. They are far apart in the slot range, so each is on a
@@ -80,8 +76,8 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
         new SharedByShards(
             new OutOfMemoryRetry(context, options.timeout(), this::reclaimMemory),
             new PauseMeter(context.time().nanos()),
-            new MissingOptionWarning(description(), context.time()),
-            this::beginPauses);
+            this::beginPauses,
+            connectionManager::confirmPrimary);
     this.shards =
         IntStream.range(0, ShardKeys.shardCount(options.topology() == Topology.CLUSTER))
             .mapToObj(number ->
@@ -105,9 +101,12 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Otherwise each shard would pause at its first use, and the pauses would add up. */
+  /**
+   * Otherwise each shard would pause at its first use, and the pauses would add up. An unused shard
+   * would also look like one whose data a failover has lost.
+   */
   private void beginPauses() {
-    if (shards.size() > 1 && options.reclaim() == Reclaim.GUARANTEED) {
+    if (shards.size() > 1 && options.reclaims()) {
       shards.forEach(RedisShard::beginPauseIfDue);
     }
   }
@@ -184,8 +183,7 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
 
   @Override
   public List<String> warnings() {
-    return Stream.concat(connectionManager.warnings().stream(), shared.missingOption().current())
-        .toList();
+    return connectionManager.warnings();
   }
 
   @Override
@@ -258,20 +256,8 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
   }
 
   @Override
-  public void checkTtl(Duration ttl) {
-    options.checkTtl(ttl);
-  }
-
-  @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    // A client that wraps this store, as in a move, has not checked yet.
-    try {
-      checkTtl(ttl);
-    } catch (IllegalArgumentException tooLong) {
-      return CompletableFuture.failedFuture(
-          new StoreRefusedException(String.valueOf(tooLong.getMessage()), "", address(), tooLong));
-    }
     return redissonCommands == null
         ? shards.get(shard).openSession(ttl, listener)
         : RedissonSession.open(

@@ -67,7 +67,10 @@ class ClusterPrimaryFailureTest {
 
   @BeforeEach
   void connect() {
-    client = LockClient.builder(cluster.uri() + "?connectTimeout=5s").sessionTtl(TTL).connect();
+    client =
+        LockClient.builder(cluster.uri() + "?connectTimeout=5s&longestTtl=0s")
+            .sessionTtl(TTL)
+            .connect();
   }
 
   @AfterEach

@@ -310,7 +310,7 @@ class ClusterTest {
     String otherShardName = "listed-elsewhere";
     assertThat(ShardKeys.shardOf(otherShardName, ShardKeys.shardCount(true))).isNotZero();
     RedisServer from = primary();
-    try (LockClient client = LockClient.connect(cluster.uri());
+    try (LockClient client = LockClient.connect(cluster.uri() + "?longestTtl=0s");
         Lease migratingLease = client.lock(migratingName).acquire();
         Lease other = client.lock(otherShardName).acquire()) {
       assertThat(listLockNames(client)).containsExactlyInAnyOrder(migratingName, otherShardName);

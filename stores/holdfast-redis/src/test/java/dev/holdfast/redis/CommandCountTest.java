@@ -51,8 +51,8 @@ class CommandCountTest {
     raw = server.raw();
     // These tests count commands and must not time out on a loaded machine.
     String uri = server.uri() + "?timeout=1m";
-    a = Peer.connect(uri, "a", Duration.ofMinutes(30));
-    b = Peer.connect(uri, "b", Duration.ofMinutes(30));
+    a = Peer.connect(uri + "&longestTtl=30s", "a", Duration.ofMinutes(30));
+    b = Peer.connect(uri + "&longestTtl=30s", "b", Duration.ofMinutes(30));
     raw.resetStats();
   }
 
@@ -106,7 +106,7 @@ class CommandCountTest {
     drainCommandCounts();
     Peer.get(a.session().renew());
     assertThat(drainCommandCounts())
-        .isEqualTo(Map.of("evalsha", 1L, "time", 1L, "hmget", 1L, "hdel", 1L, "hset", 1L));
+        .isEqualTo(Map.of("evalsha", 1L, "time", 1L, "hmget", 1L, "hdel", 1L, "hset", 2L));
   }
 
   @Test
@@ -121,7 +121,7 @@ class CommandCountTest {
     assertThat(Peer.get(a.session().renew(held))).isEqualTo(RenewAnswer.RENEWED);
     assertThat(drainCommandCounts())
         .isEqualTo(
-            Map.of("evalsha", 1L, "time", 1L, "hmget", 1L, "get", 100L, "hdel", 1L, "hset", 1L));
+            Map.of("evalsha", 1L, "time", 1L, "hmget", 1L, "get", 100L, "hdel", 1L, "hset", 2L));
     assertThat(a.log.events()).containsExactly(new Event.Missing(Set.of(new RequestId("r42"))));
   }
 
@@ -176,8 +176,8 @@ class CommandCountTest {
     assertThat(released).hasValue(100_000);
     assertThat((List<?>) raw.command("KEYS", "*"))
         .map(String::valueOf)
-        .containsExactlyInAnyOrder("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
-    assertThat(raw.command("HLEN", "{hf:0}:s")).isEqualTo(3L);
+        .containsExactlyInAnyOrder("{hf:0}:s", "{hf:0}:i", "{hf:0}:v", "{hf:0}:g");
+    assertThat(raw.command("HLEN", "{hf:0}:s")).isEqualTo(4L);
     assertThat(drainCommandCounts()).containsEntry("set", 100_000L).containsEntry("del", 100_000L);
   }
 }

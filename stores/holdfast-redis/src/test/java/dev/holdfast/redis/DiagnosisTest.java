@@ -10,7 +10,6 @@ import dev.holdfast.engine.time.TimerThread;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.testing.Prerequisites;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
@@ -20,7 +19,6 @@ import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import dev.holdfast.testing.server.SteppableClock;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -53,7 +51,9 @@ class DiagnosisTest {
 
   private static List<?> keys(RedisServer server) {
     try (RawRedis raw = server.raw()) {
-      return (List<?>) Objects.requireNonNull(raw.command("KEYS", "*"));
+      // The test server begins with a roster.
+      return ((List<?>) Objects.requireNonNull(raw.command("KEYS", "*")))
+          .stream().filter(key -> !key.equals("{hf:0}:g")).toList();
     }
   }
 
@@ -79,6 +79,7 @@ class DiagnosisTest {
       assertThat(diagnose(uri.formatted(TestClients.hostAndPort(server))))
           .allMatch(it -> it.status() == Status.OK)
           .extracting(StoreFinding::check)
+          .filteredOn(check -> !check.equals("reclaim"))
           .containsExactlyInAnyOrder(
               "version",
               "eviction",
@@ -89,6 +90,22 @@ class DiagnosisTest {
               "notifications",
               "handoff");
       assertThat(keys(server)).isEmpty();
+    }
+  }
+
+  @Test
+  void serverThatHasJustStarted_passesAllChecks() {
+    try (RedisServer server = RedisServer.builder().firstStart().start()) {
+      assertThat(diagnose(server.uri())).allMatch(it -> it.status() == Status.OK);
+    }
+  }
+
+  @Test
+  void unusedShard_isLeftWithoutARoster() {
+    try (RedisServer server = RedisServer.start();
+        RawRedis raw = server.raw()) {
+      assertCheck(diagnose(server.uri()), "handoff", Status.OK);
+      assertThat(raw.command("DBSIZE")).isEqualTo(0L);
     }
   }
 
@@ -128,7 +145,7 @@ class DiagnosisTest {
   void fieldMissingFromInfo_isReportedAsUnknown(String field, String check) throws IOException {
     try (RedisServer server = startDurableServer();
         RewritingProxy proxy = RewritingProxy.hiding(server, field)) {
-      assertCheck(diagnose("redis://" + proxy.address()), check, Status.UNKNOWN);
+      assertCheck(diagnose("redis://" + proxy.address() + "?longestTtl=0s"), check, Status.UNKNOWN);
     }
   }
 
@@ -155,7 +172,8 @@ class DiagnosisTest {
           "+@all",
           rule);
 
-      assertCheck(diagnose("redis://app:pw@" + TestClients.hostAndPort(server)), check, expected);
+      String uri = "redis://app:pw@" + TestClients.hostAndPort(server) + "?longestTtl=0s";
+      assertCheck(diagnose(uri), check, expected);
       assertThat(keys(server)).isEmpty();
     }
   }
@@ -217,8 +235,8 @@ class DiagnosisTest {
   @Test
   @Tag("full")
   void runningPause_isReportedWithWhomItAwaits() {
-    try (RedisServer server = RedisServer.start()) {
-      List<StoreFinding> first = diagnose(server.uri() + "?longestTtl=10m");
+    try (RedisServer server = RedisServer.builder().firstStart().start()) {
+      List<StoreFinding> first = diagnose(server.uri() + "?longestTtl=10m&local=false");
       assertCheck(first, "persistence", Status.OK);
       assertCheck(first, "reclaim", Status.OK);
       assertCheck(first, "handoff", Status.WARNING);
@@ -233,12 +251,12 @@ class DiagnosisTest {
   }
 
   @Test
-  void longestTtl_isSuggested() {
+  void withoutThePause_itIsSuggested() {
     try (RedisServer server = RedisServer.start()) {
-      assertThat(diagnose(server.uri()))
+      assertThat(diagnose(server.uri() + "?longestTtl=0s"))
           .filteredOn(it -> it.check().equals("persistence"))
           .singleElement()
-          .matches(it -> it.remedy().startsWith("Set longestTtl"));
+          .matches(it -> it.remedy().startsWith("Remove longestTtl=0s"));
     }
   }
 
@@ -256,34 +274,23 @@ class DiagnosisTest {
   }
 
   @Test
-  void longestTtl_underSentinel_needsAPrimaryThatStopsWhenItIsCutOff() throws Exception {
+  void underSentinel_onlyAShortBacklogIsAProblem() throws Exception {
     try (RedisSentinel group = RedisSentinel.builder().start()) {
-      String uri = group.uri() + "?longestTtl=10s";
+      assertCheck(checkSettings(group.uri()), "reclaim", Status.WARNING);
       assertCheck(checkSettings(group.uri()), "failover");
-      assertCheck(checkSettings(uri), "reclaim", Status.WARNING);
-      assertCheck(checkSettings(uri), "failover", Status.UNSAFE, Status.UNSAFE, Status.UNSAFE);
-      TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-to-write", "1");
-      for (String lag : List.of("0", "60")) {
-        TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-max-lag", lag);
-        assertCheck(checkSettings(uri), "failover", Status.UNSAFE, Status.UNSAFE, Status.UNSAFE);
-      }
-      TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-max-lag", "1");
-      assertCheck(checkSettings(uri), "failover", Status.OK, Status.UNSAFE, Status.UNSAFE);
-      TestClients.command(group.primary(), "CONFIG", "SET", "repl-backlog-ttl", "9");
-      assertCheck(
-          checkSettings(uri), "failover", Status.OK, Status.WARNING, Status.UNSAFE, Status.UNSAFE);
-      for (String seconds : List.of("0", "10")) {
+      TestClients.command(group.primary(), "CONFIG", "SET", "repl-backlog-ttl", "29");
+      assertCheck(checkSettings(group.uri()), "failover", Status.WARNING);
+      for (String seconds : List.of("0", "30")) {
         TestClients.command(group.primary(), "CONFIG", "SET", "repl-backlog-ttl", seconds);
-        assertCheck(checkSettings(uri), "failover", Status.OK, Status.UNSAFE, Status.UNSAFE);
+        assertCheck(checkSettings(group.uri()), "failover");
       }
-      assertCheck(
-          checkSettings(group.primary().uri() + "?longestTtl=10s"), "failover", Status.UNKNOWN);
+      assertCheck(checkSettings(group.primary().uri()), "failover", Status.UNKNOWN);
     }
   }
 
   @Test
   @Tag("full")
-  void longestTtl_inACluster_needsAShortNodeTimeout() throws Exception {
+  void cluster_needsAShortNodeTimeout() throws Exception {
     try (RedisCluster cluster = RedisCluster.builder().replicas(0).start()) {
       List<String> timeouts = List.of("2000", "3000", "15000");
       for (int i = 0; i < timeouts.size(); i++) {
@@ -292,37 +299,7 @@ class DiagnosisTest {
         // Without a replica to promote, this causes no warning.
         TestClients.command(cluster.servers().get(i), "CONFIG", "SET", "repl-backlog-ttl", "1");
       }
-      assertCheck(
-          checkSettings(cluster.uri() + "?longestTtl=10s"),
-          "failover",
-          Status.OK,
-          Status.OK,
-          Status.UNSAFE);
-    }
-  }
-
-  @Test
-  void longestTtl_beforeRedis627_isUnsafeOnlyWithReplicas() throws Exception {
-    String program = System.getenv().getOrDefault("HOLDFAST_TEST_REDIS626", "");
-    Prerequisites.assume(!program.isEmpty(), "no Redis 6.2.6: run dev/test --ci");
-    try (RedisSentinel group =
-            RedisSentinel.builder().servers(each -> each.executable(Path.of(program))).start();
-        RedisServer alone = RedisServer.builder().executable(Path.of(program)).start();
-        LockClient client = LockClient.connect(group.uri() + "?longestTtl=30s")) {
-      assertThat(client.storeWarnings())
-          .singleElement()
-          .asString()
-          .contains("6.2.6", "two holders", "6.2.7");
-      assertCheck(
-          checkSettings(group.uri() + "?longestTtl=30s"),
-          "version",
-          Status.UNSAFE,
-          Status.UNSAFE,
-          Status.UNSAFE);
-      assertCheck(
-          checkSettings(group.primary().uri() + "?longestTtl=30s"), "version", Status.UNSAFE);
-      assertCheck(checkSettings(group.uri()), "version", Status.OK);
-      assertCheck(checkSettings(alone.uri() + "?longestTtl=30s"), "version", Status.OK);
+      assertCheck(checkSettings(cluster.uri()), "failover", Status.OK, Status.OK, Status.UNSAFE);
     }
   }
 
@@ -361,7 +338,8 @@ class DiagnosisTest {
             .start()) {
       enableEviction(cluster.primaries().get(2), "allkeys-lru");
 
-      List<StoreFinding> findings = diagnose(cluster.uri() + "?layout=" + layout);
+      List<StoreFinding> findings =
+          diagnose(cluster.uri() + "?eviction=ignore&longestTtl=0s&layout=" + layout);
 
       assertCheck(findings, "eviction", Status.OK, Status.OK, Status.UNSAFE);
       assertCheck(findings, "notifications", Status.OK, Status.OK, Status.OK);
@@ -377,7 +355,7 @@ class DiagnosisTest {
       enableEviction(group.replicas().get(0), "allkeys-lru");
       group.sentinels().get(2).kill();
 
-      List<StoreFinding> findings = diagnose(group.uri());
+      List<StoreFinding> findings = diagnose(group.uri() + "?longestTtl=0s");
       List<StoreFinding> findingsWithMinReplicas =
           diagnose(group.uri() + "?minReplicas=1&minReplicasTimeout=10s");
 

@@ -44,7 +44,7 @@ class EvictionWarningTest {
         RewritingProxy proxy = RewritingProxy.hiding(server, hiddenInfoField);
         LogCapture log = LogCapture.warningsOf("dev.holdfast.redis.connection")) {
       String uri = scheme + "://" + proxy.address();
-      try (LockClient warningClient = lenientBuilder(uri).connect();
+      try (LockClient warningClient = lenientBuilder(uri + "?eviction=warn").connect();
           LockClient ignoring = lenientBuilder(uri + "?eviction=ignore").connect()) {
         assertThat(warningClient.storeWarnings())
             .singleElement()
@@ -57,7 +57,14 @@ class EvictionWarningTest {
       }
       assertThatThrownBy(() -> lenientBuilder(uri + "?eviction=refuse").connect())
           .isInstanceOf(StoreRefusedException.class)
-          .hasMessageContainingAll(reason, "eviction=refuse");
+          .hasMessageContainingAll(reason, "eviction=ignore");
+      if (scheme.equals("redis") && !hiddenInfoField.equals("maxmemory_policy")) {
+        assertThatThrownBy(() -> lenientBuilder(uri).connect()).hasMessageContaining(reason);
+      } else {
+        try (LockClient byDefault = lenientBuilder(uri).connect()) {
+          assertThat(byDefault.storeWarnings()).hasSize(1);
+        }
+      }
     }
   }
 
@@ -93,8 +100,8 @@ class EvictionWarningTest {
       group
           .replicas()
           .forEach(replica -> command(replica, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru"));
-      try (LockClient warningClient = lenientBuilder(group.uri()).connect();
-          LockClient refusingClient = lenientBuilder(group.uri() + "?eviction=refuse").connect()) {
+      try (LockClient warningClient = lenientBuilder(group.uri() + "?eviction=warn").connect();
+          LockClient refusingClient = lenientBuilder(group.uri() + "?longestTtl=0s").connect()) {
         assertThat(warningClient.storeWarnings()).isEmpty();
 
         RedisServer promoted = group.failOver();
@@ -106,7 +113,7 @@ class EvictionWarningTest {
                   .asString()
                   .contains(hostAndPort(promoted));
               assertThatThrownBy(() -> refusingClient.list("*").toList())
-                  .hasMessageContaining("eviction=refuse");
+                  .hasMessageContaining("allkeys-lru");
             });
 
         command(promoted, "CONFIG", "SET", "maxmemory-policy", "noeviction");

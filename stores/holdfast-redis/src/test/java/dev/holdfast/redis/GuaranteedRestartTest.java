@@ -10,7 +10,6 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
-import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
@@ -26,14 +25,14 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** With {@code longestTtl}, a restart of a single server never allows two holders. */
+/** A restart of a single server never allows two holders. */
 @Tag("full")
 @Timeout(120)
 @ParameterizedClass
 @MethodSource(RedisVersion.BY_DEPTH)
 class GuaranteedRestartTest {
 
-  private static final String OPTIONS = "?ttl=10s&longestTtl=10s";
+  private static final String OPTIONS = "?ttl=10s&longestTtl=10s&local=false";
 
   @Parameter RedisVersion version;
   @AutoClose RestartFixture redis;
@@ -80,11 +79,14 @@ class GuaranteedRestartTest {
   }
 
   @Test
-  void holderWithThreeSecondsLeft_givesUp() throws Exception {
+  void holderWithThreeSecondsLeft_survivesARestart_butGivesUpAfterAFailover() throws Exception {
     redis = new RestartFixture(server().start(), "?ttl=3s&longestTtl=3s");
     List<Lease> leases = redis.hold("n", 1);
+    redis.server.restartWithData();
+    redis.assertKept(leases, redis.rival());
     try (LogCapture log = LogCapture.warningsOf("dev.holdfast")) {
-      redis.server.restartWithData();
+      simulateFailover();
+      redis.proxy.restore();
 
       redis.assertLost(leases);
       assertThat(log.messages()).anyMatch(line -> line.contains("3s or less of its TTL left"));
@@ -103,26 +105,6 @@ class GuaranteedRestartTest {
       LockClient rival = redis.rival();
       TestClients.assertCanLock(rival);
       redis.assertKept(leases, rival);
-    }
-  }
-
-  @Test
-  void serverThatHidesItsHistory_andATtlAboveTheLongest_areRefused() throws Exception {
-    redis = new RestartFixture(server().start(), OPTIONS);
-    String limited = redis.server.uri() + "?longestTtl=10s";
-    assertThatThrownBy(() -> LockClient.connect(limited))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("The TTL 30s exceeds longestTtl=10s");
-    try (LockClient moving =
-        LockClient.builder(limited).previousStore("memory:").lazyConnect(true).connect()) {
-      assertThatThrownBy(() -> moving.lock("n").tryLock())
-          .isInstanceOf(StoreRefusedException.class)
-          .hasMessageContaining("The TTL 30s exceeds longestTtl=10s");
-    }
-    try (RewritingProxy proxy = RewritingProxy.hiding(redis.server, "master_replid")) {
-      assertThatThrownBy(() -> LockClient.connect("redis://" + proxy.address() + OPTIONS))
-          .isInstanceOf(StoreRefusedException.class)
-          .hasMessageContaining("longestTtl needs run_id, master_replid");
     }
   }
 
@@ -155,8 +137,8 @@ class GuaranteedRestartTest {
   }
 
   @Test
-  void clientWithoutTheOption_thatHasRecoveredFirst_causesNoLongPause() throws Exception {
-    redis = new RestartFixture(server().start(), "?ttl=10s");
+  void clientThatBeginsNoPause_thatHasRecoveredFirst_causesNoLongPause() throws Exception {
+    redis = new RestartFixture(server().start(), "?ttl=10s&longestTtl=0s");
     String guaranteed = redis.server.uri() + OPTIONS;
     try (LockClient first = LockClient.connect(guaranteed)) {
       TestClients.assertCanLock(first);

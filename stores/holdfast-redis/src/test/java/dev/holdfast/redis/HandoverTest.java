@@ -73,7 +73,7 @@ class HandoverTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "?layout=redisson"})
+  @ValueSource(strings = {"?longestTtl=0s", "?layout=redisson"})
   void slotMigration_failsNeitherAReleaseNorAnAttemptWithoutWait(String options) throws Exception {
     String sessions =
         ShardKeys.inCluster("hf", ShardKeys.shardOf("{n}", ShardKeys.shardCount(true))).sessions();
@@ -101,7 +101,7 @@ class HandoverTest {
     String sessions =
         ShardKeys.inCluster("hf", ShardKeys.shardOf("{n}", ShardKeys.shardCount(true))).sessions();
     try (RedisCluster cluster = RedisCluster.builder().replicas(0).nodeTimeout(WAIT).start();
-        LockClient client = LockClient.connect(cluster.uri() + "?ttl=10m")) {
+        LockClient client = LockClient.connect(cluster.uri() + "?ttl=10m&longestTtl=0s")) {
       Lease held = client.lock("{n}held").acquire(WAIT);
       RedisServer from = cluster.primaryOf(sessions).orElseThrow();
       RedisServer to =
@@ -147,8 +147,8 @@ class HandoverTest {
   @CiCases("'', false")
   void extensionThatTheServerLost_isRepeated(String options, boolean multi) throws Exception {
     try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
-        LockClient holder = LockClient.connect(server.uri() + "?ttl=10m" + options);
-        LockClient other = LockClient.connect(server.uri() + "?ttl=10m" + options)) {
+        LockClient holder = LockClient.connect(server.uri() + "?ttl=10m&longestTtl=0s" + options);
+        LockClient other = LockClient.connect(server.uri() + "?ttl=10m&longestTtl=0s" + options)) {
       DistributedLock lock =
           multi ? holder.multiLock(holder.lock("m"), holder.lock("n")) : holder.lock("n");
       assertThat(lock.tryLock(WAIT, Duration.ofSeconds(8))).isTrue();
@@ -181,7 +181,7 @@ class HandoverTest {
         raw.command("SET", "replicated", "1");
         await().atMost(WAIT).until(() -> raw.command("WAIT", "1", "500").equals(1L));
       }
-      String uri = server.uri() + "?ttl=10m" + options;
+      String uri = server.uri() + "?ttl=10m&longestTtl=0s" + options;
       try (LockClient holder =
               LockClient.connect(uri + "&minReplicas=1&minReplicasTimeout=1500ms");
           LockClient other = LockClient.connect(uri)) {

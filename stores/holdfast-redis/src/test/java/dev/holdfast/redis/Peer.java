@@ -18,6 +18,7 @@ import dev.holdfast.spi.TimeSource;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.testing.server.RawRedis;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -27,7 +28,8 @@ import java.util.function.Supplier;
 
 /**
  * A test client that uses the store SPI directly, in place of the lock engine behind {@code
- * LockClient}. It has a store, one session, and a log of the session's events.
+ * LockClient}. It has a store, one session, and a log of the session's events. Unlike the engine,
+ * it does not wait for the end of a pause, so it begins none unless its address asks for that.
  */
 final class Peer implements AutoCloseable {
 
@@ -48,7 +50,7 @@ final class Peer implements AutoCloseable {
     timer = new TimerThread("timer-" + name);
     store =
         new RedisStoreProvider()
-            .create(StoreAddress.parse(uri), new StoreContext(name, host, pid, time, timer));
+            .create(withoutPause(uri), new StoreContext(name, host, pid, time, timer));
     try {
       get(store.connect());
       session = get(store.openSession(0, ttl, log));
@@ -56,6 +58,11 @@ final class Peer implements AutoCloseable {
       close();
       throw failure;
     }
+  }
+
+  private static StoreAddress withoutPause(String uri) {
+    StoreAddress address = StoreAddress.parse(uri);
+    return uri.contains("longestTtl") ? address : address.with(Map.of("longestTtl", "0s"));
   }
 
   static Peer connect(String uri, String name) throws Exception {

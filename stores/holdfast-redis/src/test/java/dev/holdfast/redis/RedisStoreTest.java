@@ -196,7 +196,7 @@ class RedisStoreTest {
     try (RawRedis raw = server.raw()) {
       assertThat((List<?>) raw.command("KEYS", "*"))
           .map(String::valueOf)
-          .containsExactlyInAnyOrder("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
+          .containsExactlyInAnyOrder("{hf:0}:s", "{hf:0}:i", "{hf:0}:v", "{hf:0}:g");
     }
   }
 }

@@ -141,7 +141,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
    * until it is deleted.
    */
   private static final Pattern PERMANENT_KEY =
-      Pattern.compile("\\{hf:[\\d.]+}:([sivr]|m:.*)", Pattern.DOTALL);
+      Pattern.compile("\\{hf:[\\d.]+}:([sivrg]|m:.*)", Pattern.DOTALL);
 
   private static final Pattern KEY =
       Pattern.compile("(\\{hf:[\\d.]+}:)(\\w+):(.*)", Pattern.DOTALL);

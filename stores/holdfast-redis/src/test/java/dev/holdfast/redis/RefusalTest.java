@@ -260,7 +260,7 @@ class RefusalTest {
       try (Peer peer = Peer.connect(server.uri() + "/5", "a")) {
         peer.request(waitingRequest("r1", "n"));
       }
-      assertThat(raw.command("DBSIZE")).isEqualTo(0L);
+      assertThat(raw.command("EXISTS", "{hf:0}:s")).isEqualTo(0L);
       raw.command("SELECT", "5");
       assertThat(raw.command("EXISTS", "{hf:0}:l:n")).isEqualTo(1L);
       assertThatThrownBy(() -> Peer.connect(server.uri() + "?db=99", "a"))

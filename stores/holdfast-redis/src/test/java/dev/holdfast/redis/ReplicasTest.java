@@ -90,7 +90,7 @@ class ReplicasTest {
   private List<String> lockKeys() {
     try (RawRedis raw = primary.raw()) {
       return ((List<?>) raw.command("KEYS", "*"))
-          .stream().map(String::valueOf).filter(key -> !key.matches(".*}:[sivr]")).toList();
+          .stream().map(String::valueOf).filter(key -> !key.matches(".*}:[sivrg]")).toList();
     }
   }
 

@@ -104,16 +104,14 @@ final class RestartFixture implements AutoCloseable {
     return command("HGET", "{hf:0}:s", "@") != null;
   }
 
-  /** Saves a snapshot, and lets the clock pass the margin within which a restart could follow. */
   void saveSnapshot() {
     command("SAVE");
-    long savedSeconds = (Long) command("LASTSAVE");
-    await().until(() -> System.currentTimeMillis() / 1_000 >= savedSeconds + 2);
   }
 
   /** Asserts that the store has each lease with its token, and refuses it to another client. */
-  void assertKept(List<Lease> leases, LockClient other) throws InterruptedException {
+  void assertKept(List<Lease> leases, LockClient other) throws Exception {
     assertThat(leases).isNotEmpty();
+    TestClients.assertCanLock(other);
     for (Lease lease : leases) {
       assertThat(other.lock(lease.name()).tryAcquire(ZERO)).as(lease.name()).isEmpty();
       assertThat(lease.isHeld()).as(lease.name()).isTrue();

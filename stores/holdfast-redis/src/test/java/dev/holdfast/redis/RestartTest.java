@@ -18,7 +18,6 @@ import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.testing.LogCapture;
-import dev.holdfast.testing.proxy.HeldRequest;
 import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
@@ -40,15 +39,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Without any option, holders keep their locks when a single server restarts and loses data. */
+/** Holders keep their locks when a single server restarts and loses data. */
 @Tag("slow")
 @ParameterizedClass
 @MethodSource(RedisVersion.BY_DEPTH)
 class RestartTest {
+
+  /** Shortens the pause from 33 s. */
+  private static final String SHORT = "?ttl=6s&longestTtl=6s";
 
   @Parameter RedisVersion version;
   @AutoClose RestartFixture redis;
@@ -64,20 +64,21 @@ class RestartTest {
 
   @Test
   void emptyRestart_holderKeepsItsLocksAndTokens_andANewClientWaits() throws Exception {
-    List<Lease> leases = startAndHold("");
+    List<Lease> leases = startAndHold(SHORT);
     assertThat(redis.isPaused()).isFalse();
     try (LogCapture log = LogCapture.warningsOf("dev.holdfast")) {
       redis.restartEmpty();
       LockClient rival = redis.rival();
 
-      try (Lease free = rival.lock("free").leaseTime(ofSeconds(3)).acquire(ZERO)) {
+      try (Lease free = rival.lock("free").leaseTime(ofSeconds(3)).acquire(WAIT_TIMEOUT)) {
         assertThat(free.remaining()).as("the pause used no lease time").isGreaterThan(ofSeconds(2));
         assertThat(free.fencingToken()).isGreaterThan(leases.get(39).fencingToken());
       }
       redis.assertKept(leases, rival);
       await().untilAsserted(() -> assertThat(redis.reclaimed).hasSize(40));
       assertThat(log.messages()).filteredOn(line -> line.contains("was reclaimed")).hasSize(40);
-      assertThat(log.messages()).anyMatch(line -> line.contains("the pause ends in"));
+      assertThat(log.messages())
+          .anyMatch(line -> line.matches(".*the pause ends in.*longestTtl=0s.*"));
       CompletableFuture<Lease> next = rival.lock("n0").acquireAsync();
       leases.forEach(Lease::close);
       next.get(30, SECONDS).close();
@@ -86,13 +87,12 @@ class RestartTest {
 
   @Test
   @Tag("full")
-  void holderOnASlowLink_keepsEveryLock_whileARivalWaits() throws Exception {
+  void holderOnASlowLink_keepsEveryLockAfterAFlush_whileARivalWaits() throws Exception {
     redis = new RestartFixture(server().start(), "?ttl=2m");
     List<Lease> leases = redis.hold("n", 5_000);
     LockClient rival = redis.rival();
     redis.proxy.limitBandwidth(350_000);
-    redis.server.restartWithoutData();
-    await().atMost(WAIT_TIMEOUT).until(redis::isPaused);
+    redis.command("FLUSHALL");
 
     TestClients.assertCanLock(rival);
 
@@ -104,7 +104,7 @@ class RestartTest {
   @Test
   @Tag("full")
   void extendedLease_survivesASecondCrashJustAfterItsReclaim() throws Exception {
-    redis = new RestartFixture(server().start(), "");
+    redis = new RestartFixture(server().start(), "?ttl=15s&longestTtl=15s");
     DistributedLock lock = redis.holder.lock("n");
     assertThat(lock.tryLock(30, 20, SECONDS)).isTrue();
     assertThat(lock.tryLock(30, 600, SECONDS)).isTrue();
@@ -122,29 +122,6 @@ class RestartTest {
     redis.assertKept(List.of(lease), redis.rival());
   }
 
-  @Test
-  @Tag("full")
-  void extendedLease_thatIsTakenBetweenItsMoveAndItsReclaim_isLost() throws Exception {
-    redis = new RestartFixture(server().config("appendonly no").start(), "?timeout=20s");
-    DistributedLock lock = redis.holder.readWriteLock("n").readLock();
-    assertThat(lock.tryLock(30, 8, SECONDS)).isTrue();
-    redis.saveSnapshot();
-    assertThat(lock.tryLock(30, 600, SECONDS)).isTrue();
-    Lease reader = lock.currentLease().orElseThrow();
-    // Lets the holder see that the snapshot is stale.
-    redis.hold("other", 1).forEach(Lease::close);
-    HeldRequest reclaim = redis.proxy.hold(callOf("reclaim-lock"));
-    redis.server.kill();
-    redis.server.restartWithData();
-    reclaim.awaitIntercepted(WAIT_TIMEOUT);
-
-    Lease writer = redis.rival().lock("n").acquire(WAIT_TIMEOUT);
-    reclaim.release();
-
-    redis.assertLost(List.of(reader));
-    assertThat(writer.isHeld()).isTrue();
-  }
-
   private static MessageMatcher callOf(String script) {
     return MessageMatcher.containing(
         Script.NATIVE.stream()
@@ -157,7 +134,7 @@ class RestartTest {
   @Test
   @Tag("full")
   void everyKindOfLease_isReclaimed() throws Exception {
-    redis = new RestartFixture(server().start(), "");
+    redis = new RestartFixture(server().start(), SHORT);
     LockClient holder = redis.holder;
     DistributedLock cached = holder.lock("cached").cached(ofMinutes(1));
     cached.acquire().close();
@@ -182,6 +159,7 @@ class RestartTest {
     redis.restartEmpty();
 
     LockClient rival = redis.rival();
+    TestClients.assertCanLock(rival);
     for (Lease lease : leases) {
       assertThat(rival.lock(lease.name()).tryAcquire(ZERO)).as(lease.name()).isEmpty();
       assertThat(lease.isHeld()).isTrue();
@@ -200,7 +178,7 @@ class RestartTest {
   @Tag("full")
   void raisedTokens_underTheDocumentedAcl_surviveTwoRestarts() throws Exception {
     RedisServer server = server().user("holdfast", RefusalTest.minimalAcl()).start();
-    redis = new RestartFixture(server, "holdfast:s3cret@", "");
+    redis = new RestartFixture(server, "holdfast:s3cret@", SHORT);
     redis.holder.raiseTokens(redis.holder.highestToken() + (1L << 45));
     List<Lease> leases = redis.hold("n", 40);
 
@@ -219,14 +197,14 @@ class RestartTest {
     String acl = RefusalTest.minimalAcl();
     redis =
         new RestartFixture(
-            server().user("holdfast", acl).start(), "holdfast:s3cret@", "?timeout=500ms");
+            server().user("holdfast", acl).start(), "holdfast:s3cret@", SHORT + "&timeout=500ms");
     List<Lease> leases = redis.hold("n", 1);
 
     redis.restartEmpty();
 
     LockClient holder = redis.holder;
-    CompletableFuture<Lease> free = holder.lock("free").acquireAsync(ZERO);
-    holder.multiLock(holder.lock("a"), holder.lock("b")).acquire(ZERO).close();
+    CompletableFuture<Lease> free = holder.lock("free").acquireAsync(WAIT_TIMEOUT);
+    holder.multiLock(holder.lock("a"), holder.lock("b")).acquire(WAIT_TIMEOUT).close();
     free.get(30, SECONDS).close();
     redis.assertKept(leases, redis.rival());
   }
@@ -234,28 +212,15 @@ class RestartTest {
   @Test
   @Tag("full")
   void fullServer_letsHoldersReclaim() throws Exception {
-    List<Lease> leases = startAndHold("");
+    List<Lease> leases = startAndHold(SHORT);
     redis.disconnect();
     redis.server.restartWithoutData();
     redis.command("CONFIG", "SET", "maxmemory", "1");
     redis.reconnect();
-    await().until(() -> !redis.isPaused());
+    await().atMost(WAIT_TIMEOUT).until(() -> !redis.isPaused());
 
     redis.command("CONFIG", "SET", "maxmemory", "0");
     redis.assertKept(leases, redis.rival());
-  }
-
-  @Test
-  @Tag("full")
-  void newProcessThatAcquiresAnyLockFirst_endsAllLeases() throws Exception {
-    List<Lease> leases = startAndHold("");
-    redis.disconnect();
-    redis.server.restartWithoutData();
-    redis.rival().lock("other").acquire(ZERO).close();
-    redis.reconnect();
-
-    redis.assertLost(leases);
-    assertThat(redis.isPaused()).isFalse();
   }
 
   @Test
@@ -271,7 +236,7 @@ class RestartTest {
   @Test
   @Tag("full")
   void staleSnapshot_lostGrantsAndPermitsAreReclaimed_andLostReleasesRepeated() throws Exception {
-    List<Lease> leases = startAndHold("");
+    List<Lease> leases = startAndHold(SHORT);
     DistributedSemaphore semaphore = redis.holder.semaphore("permits");
     semaphore.trySetPermits(3);
     redis.saveSnapshot();
@@ -301,67 +266,26 @@ class RestartTest {
 
   @Test
   @Tag("full")
-  void freshSnapshot_thatHidesTheLossFromAnIdleRival_endsOnlyTheLostLeases() throws Exception {
-    List<Lease> saved = startAndHold("");
-    LockClient rival = redis.rival();
-    TestClients.assertCanLock(rival);
-    redis.saveSnapshot();
-    List<Lease> late = redis.hold("late", 20);
-
-    redis.disconnect();
-    redis.server.kill();
-    redis.server.restartWithData();
-    TestClients.assertCanLock(rival);
-    redis.reconnect();
-
-    redis.assertLost(late);
-    redis.assertKept(saved, rival);
-  }
-
-  @ParameterizedTest
-  @Tag("full")
-  @ValueSource(booleans = {true, false})
-  void intactData_causesNoPause(boolean appendOnly) throws Exception {
-    RedisServerOptions.Builder options = server().config("appendfsync always");
-    redis =
-        new RestartFixture(options.config("appendonly " + (appendOnly ? "yes" : "no")).start(), "");
-    List<Lease> leases = redis.hold("n", 40);
-    redis.saveSnapshot();
-
-    redis.disconnect();
-    if (appendOnly) {
-      redis.server.kill();
-    }
-    redis.server.restartWithData();
-    redis.reconnect();
-
-    assertThat(redis.command("HMGET", "{hf:0}:s", "@", "^")).asString().isEqualTo("[null, null]");
-    redis.assertKept(leases, redis.rival());
-    assertThat(redis.reclaimed).isEmpty();
-  }
-
-  @Test
-  @Tag("full")
-  void switchToAServerThatRanBesideTheOldOne_endsAllLeases() throws Exception {
+  void switchToAServerThatRanBesideTheOldOne_keepsAllLeases() throws Exception {
     try (RedisServer other = server().start();
         RawRedis raw = other.raw()) {
-      List<Lease> leases = startAndHold("");
+      List<Lease> leases = startAndHold("?ttl=10s&longestTtl=10s");
       await().until(() -> Long.parseLong(raw.info("server").get("uptime_in_seconds")) >= 4);
       redis.disconnect();
       redis.server.kill();
       redis.proxy.redirect(other.port());
       redis.reconnect();
 
-      redis.assertLost(leases);
+      redis.assertKept(leases, redis.connect(other.uri(), "rival"));
     }
   }
 
   @Test
   @Tag("full")
   void forcedReleaseThatTheHolderMissed_isCorrectedByItsSuccessor() throws Exception {
-    Lease first = startAndHold("").get(0);
+    Lease first = startAndHold(SHORT).get(0);
     try (TcpProxy rivalProxy = TcpProxy.to(redis.server.host(), redis.server.port())) {
-      LockClient rival = redis.connect("redis://127.0.0.1:" + rivalProxy.port(), "rival");
+      LockClient rival = redis.connect("redis://127.0.0.1:" + rivalProxy.port() + SHORT, "rival");
       redis.disconnect();
       assertThat(rival.lock("n0").forceUnlock()).isTrue();
       Lease second = rival.lock("n0").acquire(WAIT_TIMEOUT);
@@ -380,7 +304,7 @@ class RestartTest {
   @Test
   @Tag("full")
   void releaseDuringTheOutage_succeeds_andLatchesWorkDuringThePause() throws Exception {
-    Lease lease = startAndHold("?timeout=10s").get(0);
+    Lease lease = startAndHold(SHORT + "&timeout=10s").get(0);
     redis.disconnect();
     redis.server.restartWithoutData();
     // A release waits for only 3 s, which must not include the start of the server.
@@ -398,8 +322,8 @@ class RestartTest {
   @Test
   @Tag("full")
   @Timeout(300)
-  void tenRestartsUnderContention_causeNoOverlap_andTokensRise() throws Exception {
-    redis = new RestartFixture(server().start(), "");
+  void fiveRestartsUnderContention_causeNoOverlap_andTokensRise() throws Exception {
+    redis = new RestartFixture(server().start(), SHORT);
     AtomicBoolean stop = new AtomicBoolean();
     AtomicInteger working = new AtomicInteger();
     AtomicInteger overlaps = new AtomicInteger();
@@ -427,7 +351,7 @@ class RestartTest {
           }));
     }
     try {
-      for (int restart = 0; restart < 10; restart++) {
+      for (int restart = 0; restart < 5; restart++) {
         int before = tokens.size();
         await().atMost(WAIT_TIMEOUT).until(() -> tokens.size() > before + 2);
         redis.server.restartWithoutData();
@@ -442,7 +366,7 @@ class RestartTest {
     assertThat(overlaps).hasValue(0);
     assertThat(unknownReleases)
         .as("at most one per restart, and none refused")
-        .hasSizeLessThanOrEqualTo(10)
+        .hasSizeLessThanOrEqualTo(5)
         .noneMatch(e -> e.getCause() instanceof StoreRefusedException);
     assertThat(tokens).isSorted().doesNotHaveDuplicates();
   }

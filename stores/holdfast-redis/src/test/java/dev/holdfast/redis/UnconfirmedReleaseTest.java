@@ -29,7 +29,9 @@ class UnconfirmedReleaseTest {
 
   @BeforeEach
   void start() {
-    redis = new RestartFixture(RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable()), "");
+    redis =
+        new RestartFixture(
+            RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable()), "?longestTtl=0s");
     lock = redis.holder.lock("n");
   }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PausedCronTest {
 
   @TempDir Path folder;
-  private final RedisServer redis = RedisServer.start();
+  private final RedisServer redis = RedisServer.builder().firstStart().start();
 
   @AfterEach
   void tearDown() {
@@ -27,7 +27,7 @@ class PausedCronTest {
   private CliProcess start(String flag, String options) throws IOException {
     return CliProcess.command(
             folder, "run", "job", flag, "-E", "0", "--at-least", "1h", "--", "echo", "ran")
-        .environment("HOLDFAST_URL", redis.uri() + options)
+        .environment("HOLDFAST_URL", redis.uri() + options + "&local=false")
         .start();
   }
 
@@ -38,15 +38,6 @@ class PausedCronTest {
     assertThat(List.of(first.awaitExit(), second.awaitExit()))
         .extracting(result -> result.expect(0).out())
         .containsExactlyInAnyOrder("ran\n", "");
-  }
-
-  @Test
-  @Tag("full")
-  void quietJobWithoutTheOption_warnsThatOthersUseIt() throws IOException {
-    start("-qn", "?longestTtl=10m").awaitErr("The job is postponed");
-
-    assertThat(start("-qw1", "").awaitExit().err())
-        .contains("longestTtl, but this client lacks it");
   }
 
   @Test

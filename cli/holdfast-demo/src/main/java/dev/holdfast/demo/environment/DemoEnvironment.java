@@ -87,7 +87,13 @@ public final class DemoEnvironment implements AutoCloseable {
   /** The address of the user's store, or else of the temporary primary. */
   public String store() throws IOException, InterruptedException {
     Optional<String> external = options.store();
-    return external.isPresent() ? external.get() : primary().uri();
+    if (external.isPresent()) {
+      return external.get();
+    }
+    if (redis == null && !variant().isNaive()) {
+      awaitFirstStart(primary());
+    }
+    return primary().uri();
   }
 
   /** The temporary primary, which is started on the first call. */
@@ -127,13 +133,9 @@ public final class DemoEnvironment implements AutoCloseable {
             : HolderPoller.holdfast(lane, log, uri, lockName));
   }
 
-  /**
-   * Ends the grace period of a new server early. The server cannot tell its first start from a
-   * restart, so it waits for the {@code longestTtl} of its first client. No lock can be held yet,
-   * which makes the shortest one safe.
-   */
-  public void skipFirstGracePeriod(RedisNode node) throws InterruptedException {
-    var _ = awaitGrants(node.uri() + "?ttl=500ms&longestTtl=500ms");
+  /** Waits until a new server grants locks, so that its short pause is not in the timeline. */
+  public void awaitFirstStart(RedisNode node) throws InterruptedException {
+    var _ = awaitGrants(node.uri());
   }
 
   /** Waits until a server grants locks again, and records whom it then has as the lock's holder. */

@@ -6,16 +6,11 @@ public enum Variant {
   NAIVE("the naive way", "SET NX PX, DEL, no renewal, no token", ""),
   /** Holdfast with its defaults. */
   HOLDFAST("with Holdfast", "renewal, loss notification, fencing tokens", ""),
-  /** Holdfast, with holders that reclaim their locks after a failover. */
-  HOLDFAST_LONGEST_TTL(
-      "with Holdfast and longestTtl",
-      "grants pause while holders reclaim their locks",
-      "?longestTtl=30s"),
-  /** Holdfast, with each grant confirmed by a replica. */
+  /** Holdfast, with each grant confirmed by a replica instead of a pause after a failover. */
   HOLDFAST_MIN_REPLICAS(
       "with Holdfast and minReplicas",
       "a grant counts only when a replica has it",
-      "?minReplicas=1&minReplicasTimeout=300ms");
+      "?minReplicas=1&minReplicasTimeout=300ms&longestTtl=0s");
 
   private final String title;
   private final String description;

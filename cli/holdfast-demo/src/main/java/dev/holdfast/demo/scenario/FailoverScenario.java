@@ -51,16 +51,12 @@ final class FailoverScenario implements FailureScenario {
   /** Reclaiming needs 3 s of validity. The default TTL leaves that even on a slow machine. */
   @Override
   public Duration ttl(Variant variant) {
-    return variant == Variant.HOLDFAST_LONGEST_TTL ? Duration.ofSeconds(30) : ttl();
+    return variant == Variant.HOLDFAST ? Duration.ofSeconds(30) : ttl();
   }
 
   @Override
   public List<Variant> variants() {
-    return List.of(
-        Variant.NAIVE,
-        Variant.HOLDFAST_LONGEST_TTL,
-        Variant.HOLDFAST,
-        Variant.HOLDFAST_MIN_REPLICAS);
+    return List.of(Variant.NAIVE, Variant.HOLDFAST, Variant.HOLDFAST_MIN_REPLICAS);
   }
 
   @Override
@@ -73,7 +69,7 @@ final class FailoverScenario implements FailureScenario {
 
   @Override
   public boolean passed(Variant variant, List<Event> events) {
-    return variant != Variant.HOLDFAST_LONGEST_TTL || (wasKept(events) && !wasGrantedTwice(events));
+    return variant != Variant.HOLDFAST || (wasKept(events) && !wasGrantedTwice(events));
   }
 
   private static boolean wasKept(List<Event> events) {
@@ -113,9 +109,9 @@ final class FailoverScenario implements FailureScenario {
     SwitchableProxy proxyOfB = env.startProxy(primary);
     WorkerProcess a = env.startWorker("A", primary.uriAt(proxyOfA.port()));
     WorkerProcess b = env.startWorker("B", primary.uriAt(proxyOfB.port()));
-    boolean reclaims = env.variant() == Variant.HOLDFAST_LONGEST_TTL;
+    boolean reclaims = env.variant() == Variant.HOLDFAST;
     if (reclaims) {
-      env.skipFirstGracePeriod(primary);
+      env.awaitFirstStart(primary);
     }
     a.await(READY);
     b.await(READY);

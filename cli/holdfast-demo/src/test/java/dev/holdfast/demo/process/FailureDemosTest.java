@@ -41,10 +41,9 @@ class FailureDemosTest {
 
     assertThat(demo.output())
         .containsPattern("The naive way .*: the lock was granted TWICE; 2 updates written, 1 of")
-        .containsPattern("longestTtl .*: A kept the lock; 2 updates written, none lost\n")
-        .containsPattern("With Holdfast \\(.*: .*none lost; 1 stale write refused")
+        .containsPattern("With Holdfast \\(.*: A kept the lock; 2 updates written, none lost\n")
         .containsPattern("minReplicas .*: .*none lost; an unreplicated lock was not granted");
-    String events = demo.output().split("With Holdfast and longestTtl", -1)[1].split("\n\n", -1)[0];
+    String events = demo.output().split("With Holdfast", -1)[1].split("\n\n", -1)[0];
     Matcher token = Pattern.compile("A +has the lock, token (\\d+)").matcher(events);
     assertThat(token.find()).as(events).isTrue();
     assertThat(events.replaceAll(" +", " "))

@@ -20,7 +20,7 @@ class FailoverScenarioTest {
     "A:ACQUIRED A:RECLAIMED A:LOST B:ACQUIRED, the lock was granted TWICE, false",
     "A:ACQUIRED A:RELEASING B:ACQUIRED, '', false"
   })
-  void longestTtl_passesOnlyIfTheHolderKeptTheLock(String story, String outcome, boolean passed) {
+  void holdfast_passesOnlyIfTheHolderKeptTheLock(String story, String outcome, boolean passed) {
     List<Event> events =
         Arrays.stream(story.split(" "))
             .map(step -> Event.now(step.substring(0, 1), EventType.valueOf(step.substring(2)), ""))
@@ -28,7 +28,7 @@ class FailoverScenarioTest {
     FailoverScenario scenario = new FailoverScenario();
 
     assertThat(scenario.outcome(events).orElse("")).isEqualTo(outcome);
-    assertThat(scenario.passed(Variant.HOLDFAST_LONGEST_TTL, events)).isEqualTo(passed);
-    assertThat(scenario.passed(Variant.HOLDFAST, events)).isTrue();
+    assertThat(scenario.passed(Variant.HOLDFAST, events)).isEqualTo(passed);
+    assertThat(scenario.passed(Variant.NAIVE, events)).isTrue();
   }
 }

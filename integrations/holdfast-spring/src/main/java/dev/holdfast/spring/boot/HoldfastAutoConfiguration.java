@@ -201,7 +201,11 @@ public class HoldfastAutoConfiguration {
           SqlStore sql = new SqlStore(properties.jdbc(), markedSources, beans);
           client = sql.connect(store, name, properties.failFast(), settings);
         } else {
-          String url = withLayout.withEviction(properties.redis().eviction()).url();
+          String url =
+              choice
+                  .withLocalContainer(withLayout, beans)
+                  .withEviction(properties.redis().eviction())
+                  .url();
           Function<Boolean, LockClient> connect =
               lazy -> settings.apply(LockClient.builder(url).lazyConnect(lazy)).connect();
           client =

@@ -118,9 +118,8 @@ public record HoldfastProperties(
    * @param eviction What to do if Redis may evict locks. Overrides the option in the address.
    * @param layout Whether locks are shared with Redisson. Overrides the option in the address.
    *     Setting it to native also suppresses the warning about a RedissonClient bean.
-   * @param longestTtl Longest session TTL of any client. If all clients set it, holders keep their
-   *     locks through a restart or failover of Redis; 0 turns reclaiming off. Overrides the option
-   *     in the address.
+   * @param longestTtl Session TTL for which a crash of Redis can pause grants. Defaults to 30s, or
+   *     the longest in use; 0 turns the pause off. Overrides the option in the address.
    */
   public record Redis(
       @DefaultValue("0") int minReplicas,
@@ -158,6 +157,8 @@ public record HoldfastProperties(
    *     to holdfast.
    * @param timeout How long a call to the database may take. Defaults to 2s.
    * @param connectTimeout How long connecting to the database may take. Defaults to 5s.
+   * @param longestTtl Session TTL for which the promotion of a standby pauses grants. Defaults to
+   *     30s, or the longest in use; 0 turns the pause off.
    * @param listen Whether waiters use PostgreSQL's notifications instead of polling. Defaults to
    *     true.
    * @param listenUrl Direct address of PostgreSQL for notifications, with its login, if the other
@@ -168,6 +169,7 @@ public record HoldfastProperties(
       @Nullable String tablePrefix,
       @Nullable Duration timeout,
       @Nullable Duration connectTimeout,
+      @Nullable Duration longestTtl,
       @Nullable Boolean listen,
       @Nullable String listenUrl) {
 

@@ -212,7 +212,14 @@ public final class JdbcDoctor {
     // Even one that connecting refuses can arise while a connection is open.
     new Deployment(tables).hazard().ifPresent(hazard -> findings.add(deployment(hazard)));
     findings.add(run(tables, "durability", JdbcDoctor::durability));
-    findings.add(run(tables, "replication", (check, queries) -> queries.replication(check)));
+    findings.add(
+        run(
+            tables,
+            "replication",
+            (check, queries) ->
+                options.longestTtl().isZero() || !tables.primaryRows().read().hasLineage()
+                    ? queries.replication(check)
+                    : check.ok("holders reclaim the grants that a failover loses")));
     List<String> earlier = warnings;
     warnings =
         findings.stream()

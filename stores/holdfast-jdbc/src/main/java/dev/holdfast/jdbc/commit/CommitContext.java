@@ -1,5 +1,6 @@
 package dev.holdfast.jdbc.commit;
 
+import dev.holdfast.jdbc.promotion.Primary;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.TimeSource;
@@ -11,6 +12,7 @@ import java.util.Map;
  *
  * @param generation the connection's generation
  * @param listening whether the client receives notifications
+ * @param primary the server that the client has last checked for a promotion
  */
 record CommitContext(
     Tables tables,
@@ -19,7 +21,8 @@ record CommitContext(
     Map<String, LocalSession> sessions,
     ServerClock clock,
     TimeSource time,
-    boolean listening) {
+    boolean listening,
+    Primary primary) {
 
   /** Caches a version that was read or written, and delivers its events. */
   void onCommitted(TrackedRow row, Row committed, long now) {
@@ -33,6 +36,7 @@ record CommitContext(
       row.blocked &= !previous.exists();
     }
     clock.onVersion(committed.version());
-    row.localRequests.onCommitted(previous, committed, row.inDoubt, now, listening);
+    row.localRequests.onCommitted(
+        previous, committed, row.inDoubt, now, listening, primary.isPausedAt(now));
   }
 }

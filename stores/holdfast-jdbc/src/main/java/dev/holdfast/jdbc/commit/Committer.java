@@ -3,10 +3,13 @@ package dev.holdfast.jdbc.commit;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
 import dev.holdfast.jdbc.connection.ReconnectingConnection;
 import dev.holdfast.jdbc.connection.Worker;
+import dev.holdfast.jdbc.promotion.Primary;
+import dev.holdfast.jdbc.promotion.Promotions;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.TimeSource;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +37,7 @@ public final class Committer {
   private final TimeSource time;
   private final Duration timeout;
   private final BooleanSupplier listening;
+  private final Promotions promotions;
   private final ServerClock clock;
   private final Contention contention;
   private final SequenceFloor floor;
@@ -59,13 +63,15 @@ public final class Committer {
       String clientId,
       TimeSource time,
       Duration timeout,
-      BooleanSupplier listening) {
+      BooleanSupplier listening,
+      Promotions promotions) {
     this.worker = worker;
     this.connection = worker.connection();
     this.clientId = clientId;
     this.time = time;
     this.timeout = timeout;
     this.listening = listening;
+    this.promotions = promotions;
     this.clock = new ServerClock(time);
     this.contention = new Contention(clientId, clock, time);
     this.floor = new SequenceFloor(worker, clock, time, timeout);
@@ -187,7 +193,7 @@ public final class Committer {
       try {
         due.forEach(this::failExpiredCalls);
         due.stream().filter(row -> row.inDoubt).forEach(this::addCleanup);
-        createdRows.addAndGet(connection.call(timeout, tables -> newCommit(tables).run(due)));
+        createdRows.addAndGet(connection.call(timeout, tables -> commit(tables, due)));
         due.stream().filter(TrackedRow::needsCleanup).forEach(this::addCleanup);
       } catch (RuntimeException | Error failure) {
         for (TrackedRow row : due) {
@@ -207,7 +213,15 @@ public final class Committer {
     return schedule.nanosUntilDue(time.nanos());
   }
 
-  private GroupCommit newCommit(Tables tables) {
+  private long commit(Tables tables, List<TrackedRow> rows) throws SQLException {
+    try {
+      return newCommit(tables, promotions.primary()).run(rows);
+    } catch (GroupRead.UncheckedServerException otherServer) {
+      return newCommit(tables, promotions.check(tables)).run(rows);
+    }
+  }
+
+  private GroupCommit newCommit(Tables tables, Primary primary) {
     return new GroupCommit(
         new CommitContext(
             tables,
@@ -216,7 +230,8 @@ public final class Committer {
             sessions,
             clock,
             time,
-            listening.getAsBoolean()),
+            listening.getAsBoolean(),
+            primary),
         contention);
   }
 

@@ -73,6 +73,9 @@ final class GroupCommit {
     LocalSession session = context.sessions().values().iterator().next();
     String id = session.id();
     long now = clock.estimate();
+    if (context.primary().isPausedAt(now)) {
+      return false;
+    }
     Map<String, Long> expiries = new HashMap<>(recentExpiries(row));
     expiries.put(id, now + MICROSECONDS.convert(session.ttl()));
     if (!row.calls.stream()
@@ -134,6 +137,7 @@ final class GroupCommit {
   private MutableRow applyCalls(TrackedRow row, long now, Map<String, Long> expiries) {
     MutableRow edited = new MutableRow(row.committed, now, expiries, clock.highestVersion());
     edited.applyFloor(clock.floor());
+    edited.applyPause(context.primary().isPausedAt(now));
     edited.assumeReleased(row.possiblyReleased);
     if (row.hasCallThatMayWrite() && row.localRequests.needsRepair(row.committed)) {
       row.localRequests.repair(row.committed, edited);

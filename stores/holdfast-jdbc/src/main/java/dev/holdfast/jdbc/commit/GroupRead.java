@@ -26,6 +26,15 @@ final class GroupRead {
   /** {@code now} is the server's clock, and an absent session has the expiry 0. */
   record Result(List<TrackedRow> rowsWithCalls, Map<String, Long> sessionExpiries, long now) {}
 
+  /** Another server has answered, which may be a promoted standby. Nothing has been written. */
+  static final class UncheckedServerException extends SQLException {
+    private static final long serialVersionUID = 1L;
+
+    UncheckedServerException() {
+      super("its statements reach different servers", "08000");
+    }
+  }
+
   private final CommitContext context;
 
   GroupRead(CommitContext context) {
@@ -42,6 +51,12 @@ final class GroupRead {
                 rows.stream().map(row -> row.key).toList(),
                 rows.stream().map(row -> cached(row).version()).toList(),
                 sessionsToPrefetch(rows, needsFloor));
+    // A user that only reads may not be allowed to begin a pause, and needs none.
+    if (snapshot.server() != context.primary().server()
+        && (!context.sessions().isEmpty()
+            || rows.stream().anyMatch(TrackedRow::hasCallThatMayWrite))) {
+      throw new UncheckedServerException();
+    }
     long now = snapshot.clock();
     context.clock().onReading(now, context.generation());
     Map<String, Long> expiries = snapshot.sessionExpiries();

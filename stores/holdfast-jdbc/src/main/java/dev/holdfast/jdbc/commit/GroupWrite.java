@@ -224,7 +224,8 @@ final class GroupWrite {
             blocked,
             statement.stream().anyMatch(Attempt::assumesFloor)
                 ? assumedFloor
-                : OptionalLong.empty());
+                : OptionalLong.empty(),
+            context.primary().server());
     List<Outcome> outcomes;
     try {
       outcomes =

@@ -8,11 +8,13 @@ import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.state.LatchRules;
 import dev.holdfast.jdbc.state.LockRules;
 import dev.holdfast.jdbc.state.MutableRow;
+import dev.holdfast.jdbc.state.ReclaimRules;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
+import dev.holdfast.store.support.ReclaimingListener;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks this client's requests in one row, and what has been reported about each to the
@@ -57,6 +60,12 @@ final class LocalRequests {
     /** The lowest number of units (permits or lock shares) that the grant was seen to hold. */
     int units = Request.ALL;
 
+    /** The grant's entry, as it was last seen with all its changes; null while there is none. */
+    @Nullable Entry grant;
+
+    /** Whether the row lacks the grant after a promotion, and the next write can restore it. */
+    boolean reclaiming;
+
     TrackedRequest(LocalSession session) {
       this.session = session;
     }
@@ -81,6 +90,9 @@ final class LocalRequests {
 
   private final Map<RequestId, TrackedRequest> requests = new LinkedHashMap<>(2);
   private final Map<String, LocalSession> sessions;
+
+  /** Whether any request was reclaiming in the last committed row. */
+  private boolean isReclaiming;
 
   /** The argument is the committer's live map of open sessions. */
   LocalRequests(Map<String, LocalSession> sessions) {
@@ -108,16 +120,27 @@ final class LocalRequests {
     return 0;
   }
 
-  /** Whether the row has orphans, or a failover has undone a partial release or an extension. */
+  /**
+   * Whether the row has orphans, or a failover has undone a grant, a partial release or an
+   * extension.
+   */
   boolean needsRepair(Row row) {
     return !orphansIn(row).isEmpty()
+        || isReclaiming
         || row.entries().stream()
             .anyMatch(entry -> hasLostPartialRelease(entry) || hasLostExtension(entry));
   }
 
-  /** Repeats, on {@code edited}, the releases and extensions that are missing from the row. */
+  /**
+   * Repeats, on {@code edited}, the grants, releases and extensions that are missing from the row.
+   */
   void repair(Row row, MutableRow edited) {
     orphansIn(row).forEach(edited::endLease);
+    for (TrackedRequest request : requests.values()) {
+      if (request.reclaiming && edited.isPaused()) {
+        ReclaimRules.reclaim(edited, Objects.requireNonNull(request.grant));
+      }
+    }
     for (Entry entry : row.entries()) {
       if (hasLostPartialRelease(entry)) {
         LockRules.shrink(
@@ -203,6 +226,7 @@ final class LocalRequests {
 
   void removeSession(LocalSession session) {
     requests.values().removeIf(request -> request.session.equals(session));
+    isReclaiming &= requests.values().stream().anyMatch(request -> request.reclaiming);
   }
 
   /**
@@ -211,8 +235,11 @@ final class LocalRequests {
    * @param inDoubt whether an earlier write may still be applied
    * @param now the server's time
    * @param listening whether this client is notified of later waiters
+   * @param paused whether grants are paused after a promotion
    */
-  void onCommitted(Row previous, Row row, boolean inDoubt, long now, boolean listening) {
+  void onCommitted(
+      Row previous, Row row, boolean inDoubt, long now, boolean listening, boolean paused) {
+    isReclaiming = false;
     if (requests.isEmpty()) {
       return;
     }
@@ -233,6 +260,7 @@ final class LocalRequests {
       }
       absent.remove(entry.id());
       request.units = entry.granted() ? Math.min(request.units, entry.units()) : request.units;
+      rememberGrant(request, entry);
       if (row.key().isLatch()) {
         reportLatchEnd(request, entry);
       } else if (request.needsEvents() && entry.granted()) {
@@ -246,7 +274,32 @@ final class LocalRequests {
         request.session.events().onRefused(entry.id());
       }
     }
-    absent.forEach(id -> onAbsent(id, inDoubt, now));
+    for (RequestId id : absent) {
+      TrackedRequest request = Objects.requireNonNull(requests.get(id));
+      request.reclaiming =
+          paused
+              && !request.releasing
+              && request.sequence > 0
+              && request.grant != null
+              && ReclaimRules.isReclaimable(row, request.grant, now);
+      isReclaiming |= request.reclaiming;
+      if (!request.reclaiming) {
+        onAbsent(id, inDoubt, now);
+      }
+    }
+  }
+
+  private void rememberGrant(TrackedRequest request, Entry entry) {
+    if (!hasLostPartialRelease(entry) && !hasLostExtension(entry)) {
+      request.grant = entry.granted() ? entry : null;
+    }
+    if (request.reclaiming) {
+      request.reclaiming = false;
+      request
+          .session
+          .events()
+          .forward(listener -> ReclaimingListener.of(listener).onReclaimed(entry.id()));
+    }
   }
 
   /**

@@ -2,9 +2,11 @@ package dev.holdfast.jdbc.connection;
 
 import dev.holdfast.jdbc.table.TableNames;
 import dev.holdfast.spi.AddressOptions;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.store.support.StoreOptions;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -21,12 +23,22 @@ public final class JdbcOptions extends StoreOptions {
   public static final String DATA_SOURCE_SCHEME = "jdbc";
 
   private static final List<String> SUPPORTED =
-      List.of("ttl", "timeout", "connectTimeout", "prefix", "createTables", "listen", "listenUrl");
+      List.of(
+          "ttl",
+          "timeout",
+          "connectTimeout",
+          "prefix",
+          "createTables",
+          "listen",
+          "listenUrl",
+          "longestTtl");
+  private static final Duration DEFAULT_LONGEST_TTL = Duration.ofSeconds(30);
 
   private final StoreAddress address;
   private final TableNames names;
   private final boolean createTables;
   private final boolean listen;
+  private final Duration longestTtl;
   private final Optional<JdbcOptions> listenAddress;
 
   /**
@@ -43,6 +55,11 @@ public final class JdbcOptions extends StoreOptions {
     names = options.text("prefix").map(TableNames::new).orElse(TableNames.DEFAULT);
     createTables = flag("createTables", false);
     listen = flag("listen", true);
+    longestTtl =
+        options
+            .text("longestTtl")
+            .map(text -> DurationText.parse("longestTtl", text, Duration.ZERO, Duration.ofHours(1)))
+            .orElse(DEFAULT_LONGEST_TTL);
     listenAddress = options.text("listenUrl").map(url -> listenAddress(url, address));
     require(
         listenAddress.map(JdbcOptions::isPostgres).orElse(true),
@@ -117,6 +134,11 @@ public final class JdbcOptions extends StoreOptions {
   /** Whether to receive PostgreSQL's notifications instead of polling. */
   public boolean listen() {
     return listen;
+  }
+
+  /** The session TTL that the pause after a promotion allows for at least; zero for no pause. */
+  public Duration longestTtl() {
+    return longestTtl;
   }
 
   /** The address for notifications, if it differs from the main one. */

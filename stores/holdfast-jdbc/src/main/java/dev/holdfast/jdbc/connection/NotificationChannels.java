@@ -30,10 +30,6 @@ public final class NotificationChannels {
     return HexFormat.of().formatHex(random);
   }
 
-  public static String sessionId(String clientId, long number) {
-    return clientId + "-" + number;
-  }
-
   static String channelOf(String clientOrSessionId) {
     return "holdfast_" + clientOrSessionId.split("-", 2)[0];
   }

@@ -7,6 +7,7 @@ import dev.holdfast.jdbc.commit.Change;
 import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.commit.LocalSession;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
+import dev.holdfast.jdbc.promotion.PauseReport;
 import dev.holdfast.jdbc.state.ActivityRules;
 import dev.holdfast.jdbc.state.LatchRules;
 import dev.holdfast.jdbc.state.LockRules;
@@ -109,18 +110,33 @@ public final class JdbcSession implements StoreSession, LockRow.Source {
   @Override
   public Optional<HoldfastException> unavailable(String name) {
     return Optional.ofNullable(manager.changeWorker().connection().outage())
-        .map(failure ->
-            DatabaseFailure.toHoldfastException(failure, manager.displayOptions(), name));
+        .map(
+            failure -> DatabaseFailure.toHoldfastException(failure, manager.displayOptions(), name))
+        .or(() -> pause().isPaused() ? Optional.of(pause().failure(name)) : Optional.empty());
+  }
+
+  private PauseReport pause() {
+    return manager.promotions().report();
   }
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
+    String name = request.resource().name();
+    if (pause().isPaused()) {
+      return CompletableFuture.failedFuture(pause().failure(name));
+    }
     Party requester = manager.requester(request.thread(), request.note());
-    return ifAlive(
-        request.resource(),
-        request.leaseTime().isPresent() ? Mode.NEEDS_SERVER_TIME : Mode.MAY_USE_CACHE,
-        new RequestAnswer.Gone(),
-        row -> LockRules.request(row, id(), requester, request, manager.isListening(), keepsFence));
+    return this.<Optional<RequestAnswer>>ifAlive(
+            request.resource(),
+            request.leaseTime().isPresent() ? Mode.NEEDS_SERVER_TIME : Mode.MAY_USE_CACHE,
+            Optional.of(new RequestAnswer.Gone()),
+            row ->
+                row.isPaused()
+                    ? Optional.empty()
+                    : Optional.of(
+                        LockRules.request(
+                            row, id(), requester, request, manager.isListening(), keepsFence)))
+        .thenApply(answer -> answer.orElseThrow(() -> pause().failure(name)));
   }
 
   @Override

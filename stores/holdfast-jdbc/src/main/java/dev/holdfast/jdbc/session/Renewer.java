@@ -6,6 +6,7 @@ import dev.holdfast.jdbc.state.RefusedChangeException;
 import dev.holdfast.jdbc.state.RevocationRules;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.table.SessionTable;
 import dev.holdfast.jdbc.table.Snapshot;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.RenewAnswer;
@@ -113,12 +114,23 @@ final class Renewer {
 
   private boolean extend(Tables tables) throws SQLException {
     boolean extended =
-        SessionManager.changeSession(tables, table -> table.renew(session.id(), session.ttl()));
+        SessionManager.changeSession(
+            tables, table -> renewIn(table) || (isPromoted(tables) && renewIn(table)));
     if (!extended) {
       // On a lagging replica, the update could also match nothing.
       tables.requireWritable();
     }
     return extended;
+  }
+
+  private boolean renewIn(SessionTable table) throws SQLException {
+    return table.renew(session.id(), session.ttl());
+  }
+
+  /** If so, the check has restored the session, which the standby lacked or had as expired. */
+  private boolean isPromoted(Tables tables) throws SQLException {
+    var _ = manager.promotions().check(tables);
+    return manager.promotions().report().isPaused();
   }
 
   /**
@@ -173,7 +185,10 @@ final class Renewer {
     Snapshot whole = tables.reader().read(keysOf(notInHeads, revocations), List.of(), List.of());
     Set<RequestId> missing =
         missingFrom(whole, notInHeads).stream().map(Known::id).collect(Collectors.toSet());
-    if (!missing.isEmpty()) {
+    if (manager.promotions().report().isPaused()) {
+      // The committer reclaims them, or reports their loss.
+      notInHeads.forEach(request -> manager.committer().refresh(RowKey.of(request.resource())));
+    } else if (!missing.isEmpty()) {
       session.events().onMissing(missing);
     }
     RevocationRules.pending(rowOrAbsent(whole, revocations)).forEach(session.events()::onRevoked);
@@ -219,6 +234,7 @@ final class Renewer {
       manager.committer().refreshAll(current, manager.time().nanos() - startNanos);
     }
     if (otherServer) {
+      var _ = manager.promotions().check(tables);
       manager.reconcile(session);
     }
     serverIdentity = current;

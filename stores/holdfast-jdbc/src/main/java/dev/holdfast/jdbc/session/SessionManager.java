@@ -10,6 +10,8 @@ import dev.holdfast.jdbc.connection.JdbcOptions;
 import dev.holdfast.jdbc.connection.NotificationChannels;
 import dev.holdfast.jdbc.connection.NotificationListener;
 import dev.holdfast.jdbc.connection.Worker;
+import dev.holdfast.jdbc.promotion.PauseReport;
+import dev.holdfast.jdbc.promotion.Promotions;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.SessionTable;
@@ -45,6 +47,7 @@ public final class SessionManager {
   private final Worker changeWorker;
   private final Worker renewalWorker;
   private final NotificationListener listener;
+  private final Promotions promotions;
   private final Committer committer;
   private final Sweeper sweeper;
   private final AtomicLong sessionsOpened = new AtomicLong();
@@ -59,9 +62,19 @@ public final class SessionManager {
     changeWorker = new Worker(connector);
     renewalWorker = new Worker(connector);
     listener = new NotificationListener(connector, changeWorker, clientId, this::assumeWaiters);
+    promotions =
+        new Promotions(
+            options().longestTtl(),
+            revocationPollers::keySet,
+            new PauseReport(context, connector::displayOptions));
     committer =
         new Committer(
-            changeWorker, clientId, context.time(), options().timeout(), listener::isListening);
+            changeWorker,
+            clientId,
+            context.time(),
+            options().timeout(),
+            listener::isListening,
+            promotions);
     sweeper = new Sweeper(changeWorker, committer, context.time());
     changeWorker.start(
         "changes", () -> Math.min(committer.runCycle(), changeWorker.connection().reconnect()));
@@ -127,8 +140,10 @@ public final class SessionManager {
         // both, and has no time for two timeouts.
         committer.refreshAll(server, time().nanos() - startNanos);
       }
+      // Also records the primary in tables that were created again.
+      var unusedPrimary = promotions.check(tables, ttl);
       // A retry uses a new id, because the first insert may have been applied.
-      String id = NotificationChannels.sessionId(clientId, sessionsOpened.incrementAndGet());
+      String id = SessionTable.newId(clientId, sessionsOpened.incrementAndGet(), ttl);
       LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
       // The first connection attempt of a lazy client may have failed.
       var _ = listener.start(tables.dialect(), this::onNotification);
@@ -194,6 +209,10 @@ public final class SessionManager {
   /** The worker for everything except opening and renewing sessions. */
   public Worker changeWorker() {
     return changeWorker;
+  }
+
+  public Promotions promotions() {
+    return promotions;
   }
 
   public Committer committer() {

@@ -217,7 +217,7 @@ public final class LockRules {
     long free = freeUnits(row);
     for (Entry entry : row.entries()) {
       if (!entry.granted()) {
-        if (entry.units() > free) {
+        if (entry.units() > free || row.isPaused()) {
           return false;
         }
         free -= entry.units();
@@ -229,7 +229,14 @@ public final class LockRules {
 
   private static Entry grant(MutableRow row, Entry waiter) {
     long sequence = row.nextSequence();
-    if (waiter.fields().has(FenceColumn.KEEP_FIELD)) {
+    setFence(row, waiter, sequence);
+    Entry holder = Entry.parse(waiter.fields().with("since", row.now()).with("seq", sequence));
+    row.put(holder);
+    return holder;
+  }
+
+  static void setFence(MutableRow row, Entry waiter, long sequence) {
+    if (waiter.fields().has(FenceColumn.KEEP_FIELD) && waiter.units() == Request.ALL) {
       row.setFence(FenceColumn.afterKeepingGrant(row.fence(), sequence));
     } else if (row.key().isLock()) {
       row.setFence(
@@ -237,9 +244,6 @@ public final class LockRules {
               ? FenceColumn.afterExclusiveGrant(sequence)
               : FenceColumn.afterSharedGrant(row.fence(), sequence));
     }
-    Entry holder = Entry.parse(waiter.fields().with("since", row.now()).with("seq", sequence));
-    row.put(holder);
-    return holder;
   }
 
   private static @Nullable Entry holder(MutableRow row, RequestId id) {

@@ -45,6 +45,7 @@ public final class MutableRow {
   private long floor;
   private int size;
   private boolean changed;
+  private boolean paused;
 
   /**
    * Copies a row, and removes the entries that have ended.
@@ -75,6 +76,21 @@ public final class MutableRow {
   public void applyFloor(long raised) {
     floor = raised;
     lastSequence = Math.max(lastSequence, raised);
+  }
+
+  /** Says whether grants are paused after a promotion. Afterwards, the pause's line is removed. */
+  public void applyPause(boolean running) {
+    paused = running;
+    changed |= !removeLines(ReclaimRules.BEFORE_PAUSE).isEmpty() && !running;
+  }
+
+  public boolean isPaused() {
+    return paused;
+  }
+
+  /** Makes the next version exceed the sequence of a grant that another server has made. */
+  void observeSequence(long sequence) {
+    lastSequence = Math.max(lastSequence, sequence);
   }
 
   /**
@@ -151,7 +167,17 @@ public final class MutableRow {
 
   /** Returns the next version of the row. */
   public Row toRow() {
-    return Row.format(key(), nextSequence(), fence, header, List.copyOf(entries.values()), history);
+    long version = nextSequence();
+    List<Fields> lines = history;
+    if (paused && key().hasQueue()) {
+      lines = new ArrayList<>(history);
+      lines.add(
+          Fields.NONE
+              .with(ReclaimRules.VERSION, version)
+              .with(
+                  ReclaimRules.BEFORE_PAUSE, Long.toString(ReclaimRules.versionBeforePause(base))));
+    }
+    return Row.format(key(), version, fence, header, List.copyOf(entries.values()), lines);
   }
 
   /** Removes an entry, or marks it as released if its minimum hold has not ended. */

@@ -14,7 +14,7 @@ import java.util.Optional;
 /** Changes a semaphore's total permits, which are a field of its row's header. */
 public final class PermitRules {
 
-  private static final String PERMITS = "permits";
+  static final String PERMITS = "permits";
 
   private PermitRules() {}
 

@@ -19,7 +19,8 @@ public final class Row {
   // The numeric fields, which are validated when a row is parsed.
   private static final List<String> HEADER_NUMBERS = List.of("round", "from", "count", "expires");
   private static final List<String> ENTRY_NUMBERS = List.of("since", "pid", "round");
-  private static final List<String> HISTORY_NUMBERS = List.of("at", "for");
+  private static final List<String> HISTORY_NUMBERS =
+      List.of("at", "for", ReclaimRules.BEFORE_PAUSE, ReclaimRules.VERSION);
 
   private final RowKey key;
   private final long version;
@@ -81,7 +82,7 @@ public final class Row {
           ENTRY_NUMBERS.forEach(line::number);
           entries.add(Entry.parse(line));
         } else {
-          if (line.has("done") || line.has("turn")) {
+          if (line.has("done") || line.has("turn") || line.has(ReclaimRules.BEFORE_PAUSE)) {
             HISTORY_NUMBERS.forEach(line::number);
           }
           history.add(line);

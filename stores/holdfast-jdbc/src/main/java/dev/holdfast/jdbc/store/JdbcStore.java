@@ -25,16 +25,19 @@ import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.codec.RevocationValue;
+import dev.holdfast.store.support.GrantsPausedException;
+import dev.holdfast.store.support.PausesGrants;
 import dev.holdfast.store.support.ReplacesConnections;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** The SQL store. A resource is one row, which contains its holders and its queue. Thread-safe. */
-final class JdbcStore implements LockStore, ReplacesConnections {
+final class JdbcStore implements LockStore, ReplacesConnections, PausesGrants {
 
   private final Connector connector;
   private final SessionManager sessionManager;
@@ -86,6 +89,28 @@ final class JdbcStore implements LockStore, ReplacesConnections {
   @Override
   public Replacement replacement() {
     return connector.replacement().state();
+  }
+
+  /** Whether a call failed only because grants are paused. */
+  @Override
+  public boolean isMoving(HoldfastException failure) {
+    return GrantsPausedException.causing(failure).isPresent();
+  }
+
+  /** The pause has a fixed length. */
+  @Override
+  public boolean awaitsClient() {
+    return false;
+  }
+
+  @Override
+  public Optional<String> currentPause() {
+    return sessionManager.promotions().report().currentPause();
+  }
+
+  @Override
+  public void onPaused(Consumer<Duration> receiver) {
+    sessionManager.promotions().report().setReceiver(receiver);
   }
 
   @Override

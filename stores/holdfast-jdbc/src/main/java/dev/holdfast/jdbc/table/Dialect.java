@@ -15,6 +15,7 @@ public enum Dialect {
       "(date_part('epoch', clock_timestamp()) * 1000000)::bigint",
       PostgresqlDialect.INSTANCE,
       "concat(inet_server_addr(), ':', inet_server_port(), ' ', pg_postmaster_start_time())",
+      "(date_part('epoch', pg_postmaster_start_time()) * 1000000)::bigint",
       "substr(state, 1, %s) || %s || substr(state, %s)"),
 
   /**
@@ -28,6 +29,7 @@ public enum Dialect {
       MysqlDialect.INSTANCE,
       "CONCAT(@@hostname, ':', @@port, ' ', UUID_SHORT() >> 24, ' ',"
           + " IF(((UUID_SHORT() >> 24) & 4294967295) = UNIX_TIMESTAMP(), UTC_TIME(6), ''))",
+      "@@global.server_id",
       "CONCAT(SUBSTR(state, 1, %s), %s, SUBSTR(state, %s))");
 
   private static final int ROW_LOCK_WAIT_MILLIS = 100;
@@ -45,6 +47,12 @@ public enum Dialect {
   /** A text that changes when another server process responds. */
   final String serverIdentity;
 
+  /**
+   * A number that differs between a primary and its standbys, and may change with a restart. It is
+   * cheap enough for every statement.
+   */
+  final String serverNumber;
+
   private final String spliceFormat;
 
   Dialect(
@@ -52,11 +60,13 @@ public enum Dialect {
       String clock,
       SqlDialect common,
       String serverIdentity,
+      String serverNumber,
       String spliceFormat) {
     this.scriptName = scriptName;
     this.clock = clock;
     this.isReplica = "CASE WHEN " + common.sql.isReadOnlyServer() + " THEN 1 ELSE 0 END";
     this.serverIdentity = serverIdentity;
+    this.serverNumber = serverNumber;
     this.spliceFormat = spliceFormat;
   }
 

@@ -10,7 +10,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -46,6 +45,11 @@ public final class RowReader {
   private static final int RESOURCE = 0;
   private static final int SESSION = 1;
   private static final int SERVER = 2;
+
+  /** In place of the server's number. */
+  private static final long REPLICA = -1;
+
+  private record Server(long clock, long number) {}
 
   private final Sql sql;
   private final Dialect dialect;
@@ -104,17 +108,23 @@ public final class RowReader {
             + (" UNION ALL SELECT " + SESSION + ", id, expires, 0, NULL")
             + (" FROM " + names.session() + " WHERE id IN " + Sql.placeholders(ids))
             + (" UNION ALL SELECT " + SERVER + ", NULL, ")
-            + (dialect.clock + ", " + dialect.isReplica + ", NULL");
+            + (dialect.clock + ", CASE WHEN " + dialect.isReplica + " = 1 THEN " + REPLICA)
+            + (" ELSE " + dialect.serverNumber + " END, NULL");
     Map<RowKey, StoredRow> rows = new HashMap<>();
     Map<String, Long> expiries = new HashMap<>();
     sessions.forEach(session -> expiries.put(session, 0L));
-    List<Long> clocks =
-        sql.query(text, result -> collect(result, rows, expiries), stateParameters, rowKeys, ids);
-    return new Snapshot(rows, expiries, Collections.max(clocks));
+    Server server =
+        sql
+            .query(text, result -> collect(result, rows, expiries), stateParameters, rowKeys, ids)
+            .stream()
+            .flatMap(Optional::stream)
+            .findAny()
+            .orElseThrow();
+    return new Snapshot(rows, expiries, server.clock(), server.number());
   }
 
-  /** Adds a result row to its map. Returns the clock, or 0 if this row does not have it. */
-  private static long collect(
+  /** Adds a result row to its map, or returns it if it describes the server. */
+  private static Optional<Server> collect(
       ResultSet result, Map<RowKey, StoredRow> rows, Map<String, Long> expiries)
       throws SQLException {
     int type = result.getInt(1);
@@ -123,10 +133,12 @@ public final class RowReader {
       RowKey.parse(result.getBytes(2)).ifPresent(key -> rows.put(key, row));
     } else if (type == SESSION) {
       expiries.put(new String(result.getBytes(2), UTF_8), result.getLong(3));
-    } else if (result.getLong(4) != 0) {
+    } else if (result.getLong(4) == REPLICA) {
       throw UnusableDatabaseException.replica();
     }
-    return type == SERVER ? result.getLong(3) : 0;
+    return type == SERVER
+        ? Optional.of(new Server(result.getLong(3), result.getLong(4)))
+        : Optional.empty();
   }
 
   /**

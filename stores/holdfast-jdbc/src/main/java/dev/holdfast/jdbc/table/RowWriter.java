@@ -43,9 +43,15 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
    * @param floorMax the statement writes nothing if the stored token floor is above this value,
    *     because the new sequences could then be too low. Empty if the statement needs no such
    *     check, as when the caller has just read the floor.
+   * @param server the number of the server that the rows came from. A pooler can move a connection
+   *     to a promoted standby, which may lack grants.
    */
   public record Condition(
-      long notAfter, @Nullable String session, boolean blocked, OptionalLong floorMax) {}
+      long notAfter,
+      @Nullable String session,
+      boolean blocked,
+      OptionalLong floorMax,
+      long server) {}
 
   /** The frequent statements. Their text depends only on their {@link Condition}. */
   enum Form {
@@ -228,7 +234,7 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
 
   final String conditionSql(Condition condition) {
     String text = dialect.writeSettings(condition.blocked()) + " AND " + dialect.clock + " < ?";
-    text += " AND " + requireKeys();
+    text += " AND " + dialect.serverNumber + " = ? AND " + requireKeys();
     String exists = "EXISTS (SELECT 1 FROM " + names.session() + " WHERE id = ? AND expires > ";
     if (condition.session() != null) {
       text += " AND " + exists + dialect.clock + ")";
@@ -237,7 +243,7 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
   }
 
   static List<Object> parameters(Condition condition) {
-    List<Object> parameters = new ArrayList<>(List.of(condition.notAfter()));
+    List<Object> parameters = new ArrayList<>(List.of(condition.notAfter(), condition.server()));
     String session = condition.session();
     if (session != null) {
       parameters.add(SessionTable.bytes(session));

@@ -9,6 +9,8 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The statements on the session table.
@@ -17,7 +19,9 @@ import java.util.Map;
  * is committing, but a conditional DELETE waits for that renewal and then matches nothing. Ids are
  * never reused, so absence is permanent.
  *
- * <p>One row is not a session: {@link #FLOOR_ID} stores the floor that sequences must exceed.
+ * <p>Some rows are not sessions: {@link #FLOOR_ID} stores the floor that sequences must exceed, and
+ * {@link PrimaryRows} reveal a promotion. After one, a session that the standby lacks is inserted
+ * again.
  */
 public final class SessionTable {
 
@@ -29,6 +33,8 @@ public final class SessionTable {
    * deletes it. That far exceeds the time by which a new sequence can lag behind the clock.
    */
   private static final long FLOOR_KEPT_MICROS = MINUTES.toMicros(10);
+
+  private static final Pattern ID_WITH_TTL = Pattern.compile("\\w+-\\d+-(\\d{1,12})");
 
   private final Tables tables;
   private final Sql sql;
@@ -50,15 +56,46 @@ public final class SessionTable {
     return id.getBytes(UTF_8);
   }
 
+  /** Returns the id of a client's session. Its TTL tells others how long to pause for it. */
+  public static String newId(String clientId, long number, Duration ttl) {
+    return clientId + "-" + number + "-" + ttl.plusNanos(999_999).toMillis();
+  }
+
+  /** Returns zero for the ids of release 0.9.0, and for rows that are not sessions. */
+  public static Duration ttlOf(String id) {
+    Matcher ttl = ID_WITH_TTL.matcher(id);
+    return ttl.matches() ? Duration.ofMillis(Long.parseLong(ttl.group(1))) : Duration.ZERO;
+  }
+
+  public List<String> ids() throws SQLException {
+    return sql.query("SELECT id FROM " + table, row -> new String(row.getBytes(1), UTF_8));
+  }
+
+  /** Makes all sessions last at least this long, including those that have expired. */
+  public void extendAll(Duration duration) throws SQLException {
+    sql.update(
+        "UPDATE %s SET expires = GREATEST(expires, %s + ?) WHERE id < ? AND POSITION(? IN id) > 0 AND %s"
+            .formatted(dialect.keyed(table), clock, settings),
+        micros(duration),
+        // With sql_safe_updates, MariaDB and MySQL need a range of keys.
+        bytes("g"),
+        bytes("-"));
+  }
+
   /** Fails without the primary key, which PostgreSQL restores only after the other sessions. */
   public void insert(String id, Duration ttl) throws SQLException {
+    insert(id, clock + " + ?", micros(ttl));
+  }
+
+  /** Inserts a row whose expiry is an expression with one parameter. */
+  void insert(String id, String expiry, long parameter) throws SQLException {
     String requireKey =
         dialect == Dialect.MYSQL ? "AND NOT " + hasRow("") : "ON CONFLICT (id) DO NOTHING";
     sql.update(
-        "INSERT INTO %s (id, expires) SELECT ?, %s + ? FROM (SELECT 1) one WHERE %s %s"
-            .formatted(table, clock, settings, requireKey),
+        "INSERT INTO %s (id, expires) SELECT ?, %s FROM (SELECT 1) one WHERE %s %s"
+            .formatted(table, expiry, settings, requireKey),
         bytes(id),
-        micros(ttl));
+        parameter);
   }
 
   /** A condition that also fails on InnoDB without the primary key. The id must be a constant. */

@@ -13,8 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param rows the requested rows that exist
  * @param sessionExpiries the expiry of each requested session; 0 if its row is absent
  * @param clock the server's time in microseconds
+ * @param server the {@linkplain Dialect#serverNumber number} of the server that has answered
  */
-public record Snapshot(Map<RowKey, StoredRow> rows, Map<String, Long> sessionExpiries, long clock) {
+public record Snapshot(
+    Map<RowKey, StoredRow> rows, Map<String, Long> sessionExpiries, long clock, long server) {
 
   /** An unparsed row. Its state is null if the caller has this version cached. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared or modified.

@@ -59,6 +59,10 @@ public final class Tables {
     return new SessionTable(this);
   }
 
+  public PrimaryRows primaryRows() {
+    return new PrimaryRows(this);
+  }
+
   public RowReader reader() {
     return new RowReader(sql, dialect, names);
   }

@@ -3,7 +3,9 @@ package dev.holdfast.redis.connection;
 import dev.holdfast.redis.driver.OneShotQueries;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.redis.topology.ClusterPrimaryLocator;
+import dev.holdfast.redis.topology.PrimaryConfirmation;
 import dev.holdfast.redis.topology.PrimaryLocator;
 import dev.holdfast.redis.topology.SentinelPrimaryLocator;
 import dev.holdfast.redis.topology.SentinelQuorumQuery;
@@ -76,8 +78,10 @@ public final class ConnectionManager {
   }
 
   private PrimaryLocator sentinelLocator() {
+    SentinelQuorumQuery query = new SentinelQuorumQuery(oneShotQueries(), errors, options);
     return new SentinelPrimaryLocator(
-        new SentinelQuorumQuery(oneShotQueries(), errors, options),
+        query,
+        new PrimaryConfirmation(query, options, errors, context),
         connector.resp2Client(),
         connector.dialer(),
         options,
@@ -158,6 +162,14 @@ public final class ConnectionManager {
     return locator instanceof ClusterPrimaryLocator cluster
         ? new ClusterRouter(cluster, nodePool)
         : KeyRouter.single(reconnectors.get(0));
+  }
+
+  /** Succeeds if the connection's server was still the primary after its last write. */
+  public CompletionStage<Void> confirmPrimary(ShardConnection connection) {
+    NodeConnection node = connection.node();
+    return locator.confirm(
+        node.server(),
+        () -> node.call(commands -> commands.info("replication")).thenApply(ServerInfo::parse));
   }
 
   /** Unsafe settings of the servers in use, as of the last connection to each. */

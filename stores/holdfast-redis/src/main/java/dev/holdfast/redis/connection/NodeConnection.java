@@ -91,6 +91,7 @@ public final class NodeConnection {
   private volatile List<String> warnings = List.of();
   private volatile long serverStartNanos;
   private volatile boolean shardedPubSub;
+  private volatile boolean loopback;
   private volatile Executor eventLoop = Runnable::run;
   private volatile @Nullable ReplicationWaiter replicationWaiter;
   private volatile Supplier<CompletionStage<Boolean>> hasOtherUser =
@@ -195,6 +196,15 @@ public final class NodeConnection {
         serverInfo.reportsIdentity() ? serverInfo.identity() : UUID.randomUUID().toString();
     serverStartNanos = nowNanos - TimeUnit.SECONDS.toNanos(serverInfo.uptimeSeconds());
     shardedPubSub = serverInfo.usesShardedPubSub();
+  }
+
+  void setLoopback(boolean loopback) {
+    this.loopback = loopback;
+  }
+
+  /** Whether the server's host name has resolved to a loopback address. */
+  public boolean isLoopback() {
+    return loopback;
   }
 
   /** Sets the test whether a new connection would log in as another user. */

@@ -137,6 +137,7 @@ final class NodeConnector {
       StatefulRedisConnection<String, String> commandConnection) {
     NodeConnection node =
         new NodeConnection(server, pubSubConnection, commandConnection, context, options.timeout());
+    node.setLoopback(uri.isLoopback());
     node.setUserCheck(() -> dialer.hasOtherUser(uri));
     if (options.minReplicas() > 0) {
       node.setReplicationWaiter(

@@ -442,6 +442,11 @@ public final class ShardConnection implements ScriptRunner {
     }
   }
 
+  /** Makes calls outlast the recovery from a flush, as they outlast a change of primary. */
+  public void onDataLost() {
+    gate.onReplaced();
+  }
+
   /** Fails this connection because another server has taken over the shard. */
   void failAsReplaced(String reason) {
     gate.onReplaced();

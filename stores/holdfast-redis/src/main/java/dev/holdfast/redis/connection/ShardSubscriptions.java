@@ -83,6 +83,11 @@ public final class ShardSubscriptions {
     return !deferred.isEmpty();
   }
 
+  /** Whether the channel's subscription has been requested, and not ended. */
+  public boolean contains(String channel) {
+    return subscribedChannels.contains(channel);
+  }
+
   /** Retries a deferred subscription, and undoes it if it was cancelled meanwhile. */
   CompletionStage<Void> resubscribe(String channel) {
     return sendSubscribe(channel)

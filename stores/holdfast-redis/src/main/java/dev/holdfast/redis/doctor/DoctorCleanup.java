@@ -47,8 +47,8 @@ final class DoctorCleanup {
    * was called.
    */
   CompletionStage<Supplier<CompletionStage<Void>>> prepareIfShardUnused(ShardKeys shard) {
-    String[] keys = {shard.sessions(), shard.layout()};
-    return call(commands -> commands.exists(keys))
+    String[] keys = shard.withRoster(new String[] {shard.sessions(), shard.layout()});
+    return call(commands -> commands.exists(shard.sessions(), shard.layout()))
         .thenApply(existing ->
             () -> existing == 0 ? deleteIfIdle(keys) : CompletableFuture.completedFuture(null));
   }

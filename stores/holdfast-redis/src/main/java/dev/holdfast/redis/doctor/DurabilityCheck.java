@@ -3,7 +3,6 @@ package dev.holdfast.redis.doctor;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.redis.options.RedisOptions;
-import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.DurationText;
@@ -19,14 +18,9 @@ final class DurabilityCheck {
   private static final String FAILOVER_RISK =
       "A failover can lose recent grants, which allows two holders until the first one notices.";
 
-  private static final String SET_LONGEST_TTL =
-      "Set longestTtl in every client, as docs/stores/redis-crashes.md describes";
+  private static final String ENABLE_PAUSE = "Remove longestTtl=0s from the address";
 
   private DurabilityCheck() {}
-
-  private static boolean supportsLongestTtl(RedisOptions options) {
-    return options.topology() != Topology.INDEPENDENT && !options.redissonLayout();
-  }
 
   /**
    * Rates whether the server's persistence settings keep locks across a restart.
@@ -45,11 +39,11 @@ final class DurabilityCheck {
       return check.ok(
           "not needed: a restarted node has no vote for " + DurationText.of(quarantine));
     }
-    if (options.reclaim() == Reclaim.GUARANTEED) {
+    if (options.reclaims()) {
       return check.ok("not needed for locks: holders reclaim them after a restart");
     }
     String remedy =
-        (supportsLongestTtl(options) ? SET_LONGEST_TTL + ". Or use" : "Use")
+        (options.hasSessionsOnly() ? ENABLE_PAUSE + ". Or use" : "Use")
             + " appendonly yes, appendfsync always and no-appendfsync-on-rewrite no, or "
             + (options.isRedlock() && info.reportsIdentity()
                 ? "remove longestTtl=0s."
@@ -100,7 +94,7 @@ final class DurabilityCheck {
       return check.ok(detail + "; each grant waits for " + options.minReplicas());
     }
     if (!info.field("connected_slaves").equals("0")) {
-      if (options.reclaim() == Reclaim.GUARANTEED) {
+      if (options.reclaims()) {
         return check.ok(detail + "; holders reclaim the grants that a failover loses");
       }
       return check.problem(
@@ -109,9 +103,7 @@ final class DurabilityCheck {
           FAILOVER_RISK,
           (options.topology() == Topology.INDEPENDENT
                   ? "Avoid failovers"
-                  : supportsLongestTtl(options)
-                      ? SET_LONGEST_TTL
-                      : "Add minReplicas=1 to the address")
+                  : options.hasSessionsOnly() ? ENABLE_PAUSE : "Add minReplicas=1 to the address")
               + ", and check fencing tokens at the resource.");
     }
     return RedisDoctor.hasFailover(options)

@@ -14,13 +14,12 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
-/** Reports a running grace period, and rates the settings that {@code longestTtl} relies on. */
+/** Reports a running grace period, and rates the settings that it relies on. */
 final class GraceCheck {
 
   /** Below this, a session may have too little validity left by the end of a failover. */
   private static final Duration TTL_MIN = Duration.ofSeconds(15);
 
-  private static final long LAG_ABOVE_DETECTION_MAX_MILLIS = 1_000;
   private static final long NODE_TIMEOUT_MAX_MILLIS = 6_000;
   private static final String OVERLAP_RISK =
       "A primary that is cut off can grant locks for longer than its successor waits, which allows two holders.";
@@ -45,9 +44,9 @@ final class GraceCheck {
         .exceptionally(failure -> List.of());
   }
 
-  static StoreFinding ttl(Duration ttl, Duration longestTtl) {
+  static StoreFinding ttl(Duration ttl) {
     StoreCheck check = new StoreCheck("reclaim", "");
-    String detail = "ttl=" + DurationText.of(ttl) + ", longestTtl=" + DurationText.of(longestTtl);
+    String detail = "ttl=" + DurationText.of(ttl);
     return ttl.compareTo(TTL_MIN) < 0
         ? check.problem(
             Status.WARNING,
@@ -58,40 +57,10 @@ final class GraceCheck {
   }
 
   /**
-   * Rates how soon a server under Sentinel stops writing when it is cut off as the primary.
+   * Rates how soon a node of a Cluster stops writing when it is cut off as the primary.
    *
    * @param config its settings; empty if it forbids CONFIG GET
-   * @param detectionMillis the lowest {@code down-after-milliseconds} of the sentinels
    */
-  static StoreFinding sentinelOverlap(
-      String server, Map<String, String> config, int replicas, OptionalLong detectionMillis) {
-    StoreCheck check = new StoreCheck("failover", server);
-    int neededReplicas = Math.max(1, (replicas + 1) / 2);
-    String remedy =
-        "Set min-replicas-to-write to at least %s, and min-replicas-max-lag to at most the sentinels' down-after-milliseconds plus %ss."
-            .formatted(neededReplicas, LAG_ABOVE_DETECTION_MAX_MILLIS / 1_000);
-    OptionalLong toWrite = number(config, "min-replicas-to-write");
-    OptionalLong lag = number(config, "min-replicas-max-lag");
-    if (toWrite.isEmpty() || lag.isEmpty() || detectionMillis.isEmpty()) {
-      return check.problem(
-          Status.UNKNOWN,
-          (detectionMillis.isEmpty() ? "SENTINEL MASTER" : "CONFIG GET") + " is not available",
-          OVERLAP_RISK,
-          OTHER_USER + remedy);
-    }
-    String detail =
-        "min-replicas-to-write %s, min-replicas-max-lag %s, down-after-milliseconds %s"
-            .formatted(toWrite.getAsLong(), lag.getAsLong(), detectionMillis.getAsLong());
-    // A lag of 0 switches the rule off.
-    return toWrite.getAsLong() >= neededReplicas
-            && lag.getAsLong() > 0
-            && lag.getAsLong() * 1_000
-                <= detectionMillis.getAsLong() + LAG_ABOVE_DETECTION_MAX_MILLIS
-        ? check.ok(detail)
-        : check.problem(Status.UNSAFE, detail, OVERLAP_RISK, remedy);
-  }
-
-  /** Like {@link #sentinelOverlap}, for a node of a Cluster. */
   static StoreFinding clusterOverlap(String server, Map<String, String> config) {
     StoreCheck check = new StoreCheck("failover", server);
     String remedy = "Set cluster-node-timeout to 5000.";
@@ -135,7 +104,7 @@ final class GraceCheck {
             "Check that a failover stops the old primary at most 3s after clients can reach the new one.");
   }
 
-  static OptionalLong number(Map<String, String> fields, String name) {
+  private static OptionalLong number(Map<String, String> fields, String name) {
     String text = fields.getOrDefault(name, "");
     return text.matches("\\d{1,15}") ? OptionalLong.of(Long.parseLong(text)) : OptionalLong.empty();
   }

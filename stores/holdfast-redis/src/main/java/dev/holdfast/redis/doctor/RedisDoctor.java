@@ -10,35 +10,25 @@ import dev.holdfast.redis.driver.OneShotQueries;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
-import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.options.RedisOptions.Topology;
-import dev.holdfast.redis.script.AdminScripts;
-import dev.holdfast.redis.script.AdminScripts.LiveSession;
 import dev.holdfast.redis.server.ServerCheck;
 import dev.holdfast.redis.server.ServerInfo;
-import dev.holdfast.redis.topology.SentinelQuorumQuery;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Probes;
 import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -92,9 +82,8 @@ public final class RedisDoctor {
       List<StoreFinding> findings, Duration ttl) {
     List<CompletionStage<List<StoreFinding>>> checks = new ArrayList<>();
     checks.add(CompletableFuture.completedFuture(findings));
-    if (options.reclaim() == Reclaim.GUARANTEED) {
-      checks.add(
-          CompletableFuture.completedFuture(List.of(GraceCheck.ttl(ttl, options.longestTtl()))));
+    if (options.reclaims()) {
+      checks.add(CompletableFuture.completedFuture(List.of(GraceCheck.ttl(ttl))));
     }
     for (int i = 0; i < shards.size(); i++) {
       ShardKeys keys = keys(i);
@@ -105,27 +94,7 @@ public final class RedisDoctor {
               .thenCompose(connection -> GraceCheck.pause(connection, keys))
               .exceptionally(unreachable -> List.of()));
     }
-    checks.add(checkRollout());
     return Probes.all(checks).thenApply(all -> all.stream().distinct().toList());
-  }
-
-  private CompletionStage<List<StoreFinding>> checkRollout() {
-    boolean hasOption = options.reclaim() == Reclaim.GUARANTEED;
-    Queue<LiveSession> sessions = new ConcurrentLinkedQueue<>();
-    return Futures.forEach(
-            IntStream.range(0, shards.size()).boxed().toList(),
-            i ->
-                shards
-                    .get(i)
-                    .awaitConnection()
-                    .thenCompose(connection -> AdminScripts.listSessions(connection, keys(i)))
-                    .thenAccept(sessions::addAll))
-        .handle((done, failure) ->
-            failure != null && hasOption
-                ? List.of(
-                    RolloutCheck.unreadable(
-                        String.valueOf(errors.translate(failure, "").getMessage())))
-                : RolloutCheck.rate(List.copyOf(sessions), hasOption));
   }
 
   /**
@@ -162,8 +131,9 @@ public final class RedisDoctor {
   }
 
   /**
-   * Returns an action that deletes the shard's session table and layout version after the doctor's
-   * test lock is released. The action does nothing if the shard was in use before the test.
+   * Returns an action that deletes the shard's session table, roster and layout version after the
+   * doctor's test lock is released. The action does nothing if the shard was in use before the
+   * test.
    */
   public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(int shard) {
     return new DoctorCleanup(shards.get(shard), errors).prepareIfShardUnused(keys(shard));
@@ -188,7 +158,7 @@ public final class RedisDoctor {
     return node.info()
         .thenApply(ServerInfo::parse)
         .thenCompose(info -> {
-          findings.add(checkVersion("version", node.server(), info));
+          findings.add(new StoreCheck("version", server).ok(info.product()));
           findings.add(checkEviction(node.server(), info));
           findings.add(DurabilityCheck.replication(server, info, options));
           return Probes.latency(
@@ -235,30 +205,22 @@ public final class RedisDoctor {
 
   /** Checks the replicas too, because each may be the primary that is cut off next. */
   private CompletionStage<List<StoreFinding>> checkOverlap(Endpoint primary, ServerInfo info) {
-    if (options.reclaim() != Reclaim.GUARANTEED) {
+    if (!options.reclaims()) {
       return CompletableFuture.completedFuture(List.of());
     }
     if (!hasFailover(options)) {
       return CompletableFuture.completedFuture(
           info.replicas() > 0 ? List.of(GraceCheck.unknownOverlap(primary.toString())) : List.of());
     }
-    boolean cluster = options.topology() == Topology.CLUSTER;
-    CompletionStage<OptionalLong> detection =
-        cluster ? CompletableFuture.completedFuture(OptionalLong.empty()) : detectionMillis();
     List<CompletionStage<List<StoreFinding>>> checks = new ArrayList<>();
     for (Endpoint server :
         Stream.concat(Stream.of(primary), info.replicaAddresses().stream()).toList()) {
       String name = server.toString();
-      checks.add(
-          settings(server, cluster ? "cluster-node-timeout" : "min-replicas-*")
-              .thenCombine(
-                  detection,
-                  (config, millis) ->
-                      List.of(
-                          cluster
-                              ? GraceCheck.clusterOverlap(name, config)
-                              : GraceCheck.sentinelOverlap(
-                                  name, config, info.replicas(), millis))));
+      if (options.topology() == Topology.CLUSTER) {
+        checks.add(
+            settings(server, "cluster-node-timeout")
+                .thenApply(config -> List.of(GraceCheck.clusterOverlap(name, config))));
+      }
       if (info.replicas() > 0) {
         checks.add(
             settings(server, "repl-backlog-ttl")
@@ -266,27 +228,6 @@ public final class RedisDoctor {
       }
     }
     return Probes.all(checks);
-  }
-
-  /** Returns how soon the first of the sentinels that respond considers the primary down. */
-  private CompletionStage<OptionalLong> detectionMillis() {
-    SentinelQuorumQuery sentinels = new SentinelQuorumQuery(queries, errors, options);
-    return options.endpoints().stream()
-        .map(sentinel ->
-            sentinels
-                .describePrimary(sentinel)
-                .exceptionally(failure -> Map.of())
-                .thenApply(fields -> GraceCheck.number(fields, "down-after-milliseconds")))
-        .reduce((one, other) ->
-            one.thenCombine(other, (a, b) -> LongStream.concat(a.stream(), b.stream()).min()))
-        .orElseThrow();
-  }
-
-  private StoreFinding checkVersion(String name, Endpoint server, ServerInfo info) {
-    return new ServerCheck(options, errors)
-        .forServer(server)
-        .versionProblem(info)
-        .orElse(new StoreCheck(name, server.toString()).ok(info.product()));
   }
 
   private StoreFinding checkEviction(Endpoint server, ServerInfo info) {
@@ -345,10 +286,7 @@ public final class RedisDoctor {
                     .thenCombine(
                         commands.info().thenApply(ServerInfo::parse),
                         (clock, info) ->
-                            List.of(
-                                checkVersion("replica", server, info),
-                                checkEviction(server, info),
-                                clock)))
+                            List.of(check.ok(info.product()), checkEviction(server, info), clock)))
         .exceptionally(failure ->
             List.of(
                 check.problem(

@@ -2,6 +2,8 @@ package dev.holdfast.redis.driver;
 
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.resource.SocketAddressResolver;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
@@ -35,6 +37,15 @@ public final class ResolvedUri extends RedisURI {
   /** The user that logs in; empty for the default user. */
   String user() {
     return user;
+  }
+
+  public boolean isLoopback() {
+    // An IP address is not looked up.
+    InetAddress ip =
+        address.isUnresolved()
+            ? NetUtil.createInetAddressFromIpAddressString(address.getHostString())
+            : address.getAddress();
+    return ip != null && ip.isLoopbackAddress();
   }
 
   InetSocketAddress address() {

@@ -7,54 +7,61 @@ import dev.holdfast.redis.script.SessionScripts.CrashCheck;
 import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a shard's client may begin a grace period and reclaim its leases. With {@code
- * longestTtl} it always may. Otherwise it must have witnessed a restart: only then can it rule out
- * that another server granted locks in between.
+ * Remembers what a shard's server forgets with its data: that there was an earlier server, and how
+ * long its sessions lived. {@code open-session} plans the grace period with that.
  *
- * <p>Thread-safe: the state is one immutable record in an atomic reference.
+ * <p>Thread-safe: the mutable fields are atomic or volatile.
  */
 public final class CrashDetector {
 
   /** Covers the rounding of the server's uptime, and a client that notices a disconnect late. */
   private static final long START_TOLERANCE_NANOS = Duration.ofSeconds(2).toNanos();
 
+  private final String commonChannel;
   private final RedisOptions options;
   private final TimeSource time;
-  private final AtomicReference<Seen> seen = new AtomicReference<>(new Seen(0, "", "", 0));
+  private final AtomicReference<Seen> seen = new AtomicReference<>(new Seen(0, "", false, 0));
+  private final AtomicReference<Duration> longerTtl = new AtomicReference<>(Duration.ZERO);
 
   // Written by the thread that ends a connection, before the next attempt is scheduled.
   private volatile long disconnectedNanos;
 
   /**
-   * The last two server processes that the shard was connected to.
+   * The server process that the shard is connected to.
    *
    * @param epoch that of the latest connection
-   * @param leftNanos when the last connection to the previous process ended
+   * @param knewEarlier whether the shard was connected to another process before
+   * @param leftNanos when the last connection to that one ended
    */
-  private record Seen(long epoch, String runId, String previousRunId, long leftNanos) {}
+  private record Seen(long epoch, String process, boolean knewEarlier, long leftNanos) {}
 
-  public CrashDetector(RedisOptions options, TimeSource time) {
+  public CrashDetector(String commonChannel, RedisOptions options, TimeSource time) {
+    this.commonChannel = commonChannel;
     this.options = options;
     this.time = time;
   }
 
   /** Records a connection. Idempotent. */
   public void observe(ShardConnection connection) {
+    // Without ids, every connection has its own identity.
+    String process =
+        connection.reportsIdentity() ? connection.runId() : connection.serverIdentity();
     seen.updateAndGet(last -> {
       if (connection.epoch() <= last.epoch()) {
         return last;
       }
-      return connection.runId().equals(last.runId())
-          ? new Seen(connection.epoch(), last.runId(), last.previousRunId(), last.leftNanos())
-          : new Seen(connection.epoch(), connection.runId(), last.runId(), disconnectedNanos);
+      return process.equals(last.process())
+          ? new Seen(connection.epoch(), process, last.knewEarlier(), last.leftNanos())
+          : new Seen(connection.epoch(), process, !last.process().isEmpty(), disconnectedNanos);
     });
   }
 
@@ -62,21 +69,44 @@ public final class CrashDetector {
     disconnectedNanos = time.nanos();
   }
 
+  /**
+   * Records the longest TTL of the other sessions.
+   *
+   * @param paused whether a grace period is running, so that the server may lack that session
+   */
+  public void onLongerTtl(Duration ttl, boolean paused) {
+    longerTtl.updateAndGet(last -> paused && last.compareTo(ttl) > 0 ? last : ttl);
+  }
+
   /** Returns the arguments with which opening a session can begin a grace period, if it may. */
   public CompletionStage<Optional<CrashCheck>> checkFor(
       ShardConnection connection, Duration ttl, String predecessor) {
-    return mayReclaim(connection, ttl, /* confirmedBy= */ null)
-        ? currentInfo(connection)
-            .thenApply(server ->
-                Optional.of(
-                    new CrashCheck(
-                        server.startMillis(),
-                        server.identity(),
-                        server.wasPromoted(),
-                        server.followedStream(),
-                        predecessor,
-                        options.longestTtl())))
-        : CompletableFuture.completedFuture(Optional.empty());
+    if (!options.reclaims()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    Seen last = seenAt(connection);
+    boolean subscribed = connection.subscriptions().contains(commonChannel);
+    return currentInfo(connection)
+        .thenApply(server ->
+            Optional.of(
+                new CrashCheck(
+                    server,
+                    predecessor,
+                    Collections.max(
+                        List.of(
+                            options.longestTtl(), ttl, Objects.requireNonNull(longerTtl.get()))),
+                    // A subscriber has had a session on this server, and has told it already.
+                    last.knewEarlier() && !subscribed
+                        ? Optional.of(Duration.ofNanos(time.nanos() - last.leftNanos()))
+                        : Optional.empty(),
+                    options.isLocal(connection.node().isLoopback()),
+                    commonChannel,
+                    subscribed)));
+  }
+
+  private Seen seenAt(ShardConnection connection) {
+    observe(connection);
+    return Objects.requireNonNull(seen.get());
   }
 
   /** A client can be back before the replicas. The roster needs the id that they then follow. */
@@ -91,29 +121,18 @@ public final class CrashDetector {
   }
 
   /**
-   * Whether a session's leases may be reclaimed on this connection.
-   *
-   * @param confirmedBy the identity of the server that last confirmed the session; null for none
+   * Whether the server that this one replaces may still be running. It is not after a restart or a
+   * flush.
    */
-  public boolean mayReclaim(
-      ShardConnection connection, Duration ttl, @Nullable String confirmedBy) {
-    return switch (options.reclaim()) {
-      case OFF -> false;
-      case GUARANTEED -> true;
-      case BEST_EFFORT -> {
-        observe(connection);
-        Seen last = Objects.requireNonNull(seen.get());
-        yield witnessedRestart(last, connection, ttl)
-            && (confirmedBy == null || confirmedBy.startsWith(last.previousRunId() + " "));
-      }
-    };
-  }
-
-  private boolean witnessedRestart(Seen last, ShardConnection connection, Duration ttl) {
-    return !last.previousRunId().isEmpty()
-        && last.runId().equals(connection.runId())
-        && connection.node().serverInfo().reportsHistory()
-        && time.nanos() - last.leftNanos() < ttl.toNanos()
-        && last.leftNanos() - connection.serverStartNanos() < START_TOLERANCE_NANOS;
+  public boolean oldPrimaryMayRun(ShardConnection connection) {
+    if (!options.reclaims()
+        || !connection.reportsIdentity()
+        || connection.subscriptions().contains(commonChannel)) {
+      return false;
+    }
+    Seen last = seenAt(connection);
+    return connection.node().serverInfo().wasPromoted()
+        || (last.knewEarlier()
+            && last.leftNanos() - connection.serverStartNanos() >= START_TOLERANCE_NANOS);
   }
 }

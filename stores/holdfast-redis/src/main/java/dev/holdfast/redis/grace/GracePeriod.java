@@ -7,7 +7,6 @@ import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
-import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.script.SessionScripts.Pause;
@@ -55,9 +54,8 @@ public final class GracePeriod {
   private static final String PAUSED =
       "grants no locks while holders reclaim their leases after a start or failover";
 
-  private static final String NEW_SERVER =
-      ". With longestTtl, even a first start counts as a crash, because Redis cannot tell them"
-          + " apart. Omit the option in development and tests";
+  private static final String HOW_TO_AVOID =
+      ". In development and tests, longestTtl=0s in the address turns the pause off";
 
   private final ShardKeys keys;
   private final RedisOptions options;
@@ -104,7 +102,6 @@ public final class GracePeriod {
   /** Says when a pause ends and whom it awaits. */
   public static String describe(Pause pause) {
     String time = Math.max(1, pause.remaining().plusMillis(500).toSeconds()) + "s";
-    String reason = pause.awaited().contains("") ? NEW_SERVER : "";
     return pause.awaited().isEmpty()
         ? "the pause ends in " + time
         : pause.awaited().stream()
@@ -113,7 +110,7 @@ public final class GracePeriod {
             .distinct()
             .collect(
                 Collectors.joining(
-                    ", ", "the pause ends in " + time + " at the latest, and awaits ", reason));
+                    ", ", "the pause ends in " + time + " at the latest, and awaits ", ""));
   }
 
   public static String describeClient(String description) {
@@ -161,8 +158,8 @@ public final class GracePeriod {
   }
 
   /** Whether an old primary must have stopped before it could expire what has so long to live. */
-  public boolean outlastsOldPrimary(Duration remaining) {
-    return options.reclaim() != Reclaim.GUARANTEED || remaining.compareTo(OVERLAP) > 0;
+  public static boolean outlastsOldPrimary(Duration remaining) {
+    return remaining.compareTo(OVERLAP) > 0;
   }
 
   /** A call on a former primary's connection makes the client look for the new one. */
@@ -176,7 +173,7 @@ public final class GracePeriod {
   /** Reports the ended sessions, because a client without a session would never do so. */
   public void onConnected(ShardConnection connection) {
     latestConnection = connection;
-    if (options.reclaim() == Reclaim.GUARANTEED) {
+    if (options.reclaims()) {
       report();
     }
   }
@@ -193,7 +190,7 @@ public final class GracePeriod {
     unreported.addAll(ids);
     unreported.removeIf(id -> !endedSessions().contains(id));
     // At once, because the client may be closed before the next poll.
-    if (isPaused() || (!closed && options.reclaim() == Reclaim.GUARANTEED)) {
+    if (isPaused() || (!closed && options.reclaims())) {
       report();
     }
   }
@@ -202,7 +199,7 @@ public final class GracePeriod {
   public void onCloseReply(String id, boolean confirmed) {
     if (confirmed) {
       unreported.remove(id);
-    } else if (options.reclaim() == Reclaim.GUARANTEED) {
+    } else if (options.reclaims()) {
       report();
     }
   }
@@ -212,7 +209,7 @@ public final class GracePeriod {
     ShardConnection connection = latestConnection;
     // A server without replicas can only restart, and no report shortens that pause.
     return connection != null
-        && options.reclaim() == Reclaim.GUARANTEED
+        && options.reclaims()
         && (options.topology() != Topology.SINGLE || connection.node().serverInfo().isReplicated())
         && (!unreported.isEmpty() || sessions.attachedTo(connection).isEmpty());
   }
@@ -306,9 +303,11 @@ public final class GracePeriod {
       status = "; " + pause.get();
       if (inUse && elapsedNanos() >= nextLogNanos) {
         nextLogNanos = elapsedNanos() + LOG_INTERVAL_NANOS;
-        log(Level.WARNING, PAUSED + status);
+        log(Level.WARNING, PAUSED + status + HOW_TO_AVOID);
       }
-      var _ = context.scheduler().schedule(this::poll, POLL_NANOS);
+      long untilEndNanos = endNanos - context.time().nanos();
+      long delayNanos = untilEndNanos > 0 ? Math.min(POLL_NANOS, untilEndNanos) : POLL_NANOS;
+      var _ = context.scheduler().schedule(this::poll, delayNanos);
     }
 
     private void end() {

@@ -129,6 +129,14 @@ public final class ShardKeys {
     return tag + "c:" + sessionId;
   }
 
+  /**
+   * The channel of all clients that reclaim leases, on which they learn of a flush. It names the
+   * database, because Redis shares channels between databases.
+   */
+  public String commonChannel(int database) {
+    return channel("db" + database);
+  }
+
   /** The keys of a lock or semaphore. */
   public LockKeys lock(ResourceId resource) {
     return new LockKeys(this, resource.kind(), resource.name());

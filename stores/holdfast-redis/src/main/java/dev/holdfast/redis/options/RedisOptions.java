@@ -56,13 +56,11 @@ public final class RedisOptions extends StoreOptions {
     IGNORE
   }
 
-  /** Whether holders reclaim the leases that a crash of Redis has lost. */
-  public enum Reclaim {
-    OFF,
-    /** After a restart of a single server that the client has witnessed. */
-    BEST_EFFORT,
-    /** After every restart and failover. */
-    GUARANTEED
+  private enum Local {
+    /** Whether the server has a loopback address. */
+    AUTO,
+    TRUE,
+    FALSE
   }
 
   private enum Layout {
@@ -91,9 +89,11 @@ public final class RedisOptions extends StoreOptions {
           "minReplicasTimeout",
           "eviction",
           "layout",
-          "longestTtl");
+          "longestTtl",
+          "local");
   private static final List<String> SENTINEL_ONLY = List.of("sentinelUser", "sentinelPassword");
   private static final Duration REPLICAS_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration DEFAULT_LONGEST_TTL = Duration.ofSeconds(30);
   private static final int PORT = 6379;
   private static final int SENTINEL_PORT = 26_379;
   private static final int PREFIX_MAX = 64;
@@ -113,6 +113,7 @@ public final class RedisOptions extends StoreOptions {
   private final int minReplicas;
   private final Duration minReplicasTimeout;
   private final Duration longestTtl;
+  private final Local local;
 
   private RedisOptions(StoreAddress address, boolean credentialsSupplied) {
     super(address, usesTls(address.scheme()), "Redis", SUPPORTED);
@@ -138,11 +139,12 @@ public final class RedisOptions extends StoreOptions {
       throw new IllegalArgumentException(
           "minReplicasTimeout requires minReplicas, as in ?minReplicas=1&minReplicasTimeout=1s");
     }
+    this.local = enumOption("local", Local.AUTO);
     this.longestTtl =
         options
             .text(LONGEST_TTL)
             .map(text -> DurationText.parse(LONGEST_TTL, text, Duration.ZERO, Duration.ofHours(1)))
-            .orElse(Duration.ZERO);
+            .orElse(hasSessionsOnly() ? DEFAULT_LONGEST_TTL : Duration.ZERO);
     require(
         longestTtl.isZero() || !redissonLayout,
         "longestTtl cannot be combined with layout=redisson: Redisson does not wait for holders");
@@ -172,6 +174,11 @@ public final class RedisOptions extends StoreOptions {
   /** As {@link #of(StoreAddress)}; with a credentials supplier, the address needs no password. */
   public static RedisOptions of(StoreAddress address, StoreContext context) {
     return new RedisOptions(address, context.credentials().isPresent());
+  }
+
+  /** Whether all locks belong to sessions, unlike plain locks and Redisson's hashes. */
+  public boolean hasSessionsOnly() {
+    return topology != Topology.INDEPENDENT && !redissonLayout;
   }
 
   private void checkSentinelOptions() {
@@ -333,6 +340,11 @@ public final class RedisOptions extends StoreOptions {
     return eviction;
   }
 
+  /** Whether a server is refused if it reports a policy that can evict locks. */
+  public boolean refusesEvictingServer() {
+    return eviction == Eviction.REFUSE || (hasSessionsOnly() && options.text("eviction").isEmpty());
+  }
+
   public int database() {
     return database;
   }
@@ -355,33 +367,24 @@ public final class RedisOptions extends StoreOptions {
     return minReplicasTimeout;
   }
 
-  /** Returns the longest session TTL of any client; zero unless reclaiming is guaranteed. */
+  /** Returns the session TTL that a grace period allows for at least; zero for no grace period. */
   public Duration longestTtl() {
     return longestTtl;
   }
 
-  /** Without the option, a promoted replica could have granted a lock unseen. */
-  public Reclaim reclaim() {
-    if (options.text(LONGEST_TTL).isPresent()) {
-      return longestTtl.isZero() ? Reclaim.OFF : Reclaim.GUARANTEED;
-    }
-    return topology == Topology.SINGLE && minReplicas == 0 && !redissonLayout
-        ? Reclaim.BEST_EFFORT
-        : Reclaim.OFF;
+  /** Whether the client begins grace periods, and reclaims the leases that Redis has lost. */
+  public boolean reclaims() {
+    return !longestTtl.isZero();
   }
 
-  /**
-   * Rejects a TTL that could outlast a grace period.
-   *
-   * @throws IllegalArgumentException if it exceeds {@code longestTtl}
-   */
-  public void checkTtl(Duration ttl) {
-    if (!longestTtl.isZero() && ttl.compareTo(longestTtl) > 0) {
-      throw new IllegalArgumentException(
-          "The TTL %s exceeds longestTtl=%s, the time for which holders are awaited after a crash;"
-                  .formatted(DurationText.of(ttl), DurationText.of(longestTtl))
-              + " lower the TTL, or raise longestTtl in every client");
-    }
+  /** Whether a session counts as extended only once others confirm the primary. */
+  public boolean confirmsPrimary() {
+    return topology == Topology.SENTINEL && reclaims();
+  }
+
+  /** Whether an empty server that has just started is probably used for development or tests. */
+  public boolean isLocal(boolean loopback) {
+    return local == Local.AUTO ? loopback : local == Local.TRUE;
   }
 
   /** Whether locks are shared with Redisson's {@code RLock}. */

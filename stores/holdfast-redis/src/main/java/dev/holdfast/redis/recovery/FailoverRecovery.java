@@ -2,6 +2,7 @@ package dev.holdfast.redis.recovery;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.grace.GracePeriod;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.script.LockScripts;
 import dev.holdfast.redis.script.LockScripts.MovedRequest;
@@ -36,7 +37,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Restores a client's held and waiting requests after a failover or server restart.
+ * Restores a client's held and waiting requests after a failover, server restart or flush.
  *
  * <p>Even if the session survived, its latest grants and releases may have been lost. The client
  * therefore moves its tracked requests ({@link Known}), both held and waiting, to a new session. It
@@ -76,8 +77,7 @@ final class FailoverRecovery {
     this.ttl = session.ttl();
     this.pendingReleases = session.pendingReleases();
     this.session = session;
-    this.mayReclaim =
-        shard.crashDetector.mayReclaim(connection, ttl, session.state().serverIdentity());
+    this.mayReclaim = shard.reclaims;
   }
 
   /**
@@ -205,7 +205,9 @@ final class FailoverRecovery {
     // The remaining lease time includes a margin for clock drift in the other direction.
     Optional<Duration> certain =
         grant.request().leaseTime().map(time -> time.minus(time.dividedBy(50)));
-    if (certain.isPresent() && !shard.grace.outlastsOldPrimary(certain.get())) {
+    if (certain.isPresent()
+        && !GracePeriod.outlastsOldPrimary(certain.get())
+        && shard.crashDetector.oldPrimaryMayRun(connection)) {
       session.endingSoon().add(request.id());
     }
     long sentNanos = shard.storeContext.time().nanos();

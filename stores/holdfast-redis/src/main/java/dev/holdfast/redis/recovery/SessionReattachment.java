@@ -2,6 +2,7 @@ package dev.holdfast.redis.recovery;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.redis.grace.GracePeriod;
 import dev.holdfast.redis.script.ScriptResult;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.RedisSession;
@@ -19,7 +20,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Reattaches a session after a reconnect. On the same server, it renews the session under the new
  * connection's epoch (connection number), so that the server rejects delayed calls from the old
- * connection. After a restart or failover the stored session cannot be trusted, so {@link
+ * connection. After a restart, failover or flush the stored session cannot be trusted, so {@link
  * FailoverRecovery} moves its requests to a new session.
  *
  * <p>A failed attempt is retried while the connection is up and the session is still attaching to
@@ -42,8 +43,9 @@ public final class SessionReattachment {
   public void start(SessionState attaching) {
     if (attaching.serverIdentity().equals(attaching.connection().serverIdentity())) {
       resumeOnSameServer(attaching);
-    } else if (shard.grace.outlastsOldPrimary(
-        session.renewalSlack().remainingOnServer(session.ttl()))) {
+    } else if (!shard.crashDetector.oldPrimaryMayRun(attaching.connection())
+        || GracePeriod.outlastsOldPrimary(
+            session.renewalSlack().remainingOnServer(session.ttl()))) {
       recoverAfterFailover(attaching);
     } else {
       // Its leases stay valid until the client ends the session, which then reports it.
@@ -79,7 +81,12 @@ public final class SessionReattachment {
                 /* serverChanged= */ false,
                 /* lostGrants= */ Set.of());
             session.messages().reportRevocations(reply.get().revocations());
-          } else if (reply.status() == ScriptResult.Status.GONE) {
+          } else if (reply.status() == ScriptResult.Status.FORGOTTEN && shard.reclaims) {
+            SessionState forgotten = attaching.forgotten();
+            if (session.compareAndSetState(attaching, forgotten)) {
+              start(forgotten);
+            }
+          } else if (reply.status() != ScriptResult.Status.STALE) {
             session.markExpired(attaching);
           } else {
             connection.fail(
@@ -144,6 +151,7 @@ public final class SessionReattachment {
     var events = session.events();
     events.execute(() -> {
       if (transition.getAsBoolean()) {
+        shard.listenForFlush(session.state().connection());
         session.renewalSlack().onReattached(renewedNanos);
         events.deliverNow(listener -> listener.onAttached(renewedNanos, serverChanged, lostGrants));
         reportReclaimed();
@@ -166,7 +174,12 @@ public final class SessionReattachment {
   private boolean switchToNewSession(SessionState recovering, String newId) {
     boolean switched = session.compareAndSetState(recovering, recovering.attachedAs(newId));
     if (switched) {
-      shard.sessionsByChannel.remove(shard.keys.channel(recovering.id()));
+      String oldChannel = shard.keys.channel(recovering.id());
+      shard.sessionsByChannel.remove(oldChannel);
+      // After a flush, the connection is the same.
+      if (recovering.connection().subscriptions().contains(oldChannel)) {
+        recovering.connection().subscriptions().unsubscribe(oldChannel);
+      }
     }
     return switched;
   }

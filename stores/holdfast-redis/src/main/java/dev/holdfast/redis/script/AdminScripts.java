@@ -77,20 +77,6 @@ public final class AdminScripts {
     return runner.runForList(Script.READ_ACTIVITY, keys.forActivity(), Integer.toString(limit));
   }
 
-  /** A session, and the description of its client. */
-  public record LiveSession(String id, String description) {}
-
-  public static CompletionStage<List<LiveSession>> listSessions(
-      ScriptRunner runner, ShardKeys keys) {
-    return runner
-        .runForList(Script.LIST_SESSIONS, keys.sessionsAndDescriptions())
-        .thenApply(lines ->
-            lines.stream()
-                .map(line -> line.split(" ", 2))
-                .map(parts -> new LiveSession(parts[0], parts[1]))
-                .toList());
-  }
-
   /** Reads at most {@code limit} shared holders and at most {@code limit} waiters. */
   public static CompletionStage<TruncatedListing> inspectHead(
       ScriptRunner runner, LockKeys keys, int limit) {

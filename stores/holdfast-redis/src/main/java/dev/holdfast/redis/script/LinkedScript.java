@@ -27,6 +27,7 @@ final class LinkedScript {
           "latch.lua",
           "lock.lua",
           "requests.lua",
+          "roster.lua",
           "shard.lua",
           "sharers.lua",
           "uncontended.lua");

@@ -42,7 +42,6 @@ public final class Script {
   static final Script INSPECT_LATCH = new Script("inspect-latch-3.lua");
   static final Script INSPECT_LOCK = new Script("inspect-lock-6.lua");
   static final Script INSPECT_PLAIN = new Script("look-plain-2.lua");
-  static final Script LIST_SESSIONS = new Script("list-sessions-2.lua");
   static final Script MOVE_REQUEST = new Script("rebase-lock-4.lua");
   static final Script OPEN_SESSION = new Script("open-session-3.lua");
   static final Script PUBLISH_ACTIVITY = new Script("publish-activity-2.lua");
@@ -128,7 +127,7 @@ public final class Script {
 
   /** Every script. */
   public static final List<Script> ALL =
-      Stream.of(NATIVE, PLAIN, REDISSON, List.of(LIST_SESSIONS)).flatMap(List::stream).toList();
+      Stream.of(NATIVE, PLAIN, REDISSON).flatMap(List::stream).toList();
 
   /** A script error contains the script's digest and a line number in its linked text. */
   private static final Pattern ERROR_LOCATION =

@@ -25,6 +25,8 @@ public record ScriptResult<T>(Status status, @Nullable T value) {
     GRACE,
     /** The session has ended. */
     GONE,
+    /** The server has lost the session with its data, so the leases may be reclaimable. */
+    FORGOTTEN,
     /** The call came from a connection that a newer one has replaced. */
     STALE
   }
@@ -48,7 +50,7 @@ public record ScriptResult<T>(Status status, @Nullable T value) {
 
   private static <T> ScriptResult<T> parse(ScriptReply reply, Function<ScriptReply, T> parser) {
     return switch (reply.text()) {
-      case "more", "exhausted", "grace", "gone", "stale" ->
+      case "more", "exhausted", "grace", "gone", "forgotten", "stale" ->
           new ScriptResult<>(reply.toEnum(reply.text(), Status.class), null);
       // A release reports its outcome even if it has to be repeated.
       case "released more", "not-holding more" ->

@@ -5,11 +5,11 @@ import static dev.holdfast.redis.script.ScriptResult.run;
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.script.ScriptResult.Status;
+import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -31,16 +31,18 @@ public final class SessionScripts {
    * The session is open.
    *
    * @param serverMillis the server time, in Unix milliseconds
-   * @param lacksOption whether others have {@code longestTtl}, unlike this client
+   * @param longerTtl the longest TTL of another session; zero unless it exceeds the caller's
    */
-  public record Opened(long serverMillis, ShardState state, boolean lacksOption)
+  public record Opened(long serverMillis, ShardState state, Duration longerTtl)
       implements OpenReply {}
 
-  /** What opening a session found. A grace period may be running in all but the first two. */
+  /** What opening a session found. A grace period may be running in all but the first three. */
   public enum ShardState {
     OPENED,
     /** Records are due for a sweep, which removes what dead sessions left behind. */
     SWEEP,
+    /** The server has just come into use, and needs no grace period. */
+    FIRST,
     /** Nothing was granted since a crash. */
     UNTOUCHED,
     /** Nothing was granted since the grace period began. */
@@ -52,19 +54,37 @@ public final class SessionScripts {
   /**
    * What lets {@code open-session} detect a crash.
    *
-   * @param startMillis a time on the server's clock shortly before its process started
-   * @param history the server's run id and replication id
-   * @param followed the replication id of the primary that this process has followed; empty if none
+   * @param server what the server reports
    * @param predecessor the session that the new one replaces; empty if none
-   * @param longestTtl zero if the caller has only witnessed a restart
+   * @param longestTtl the longest session TTL that the client knows of
+   * @param sinceEarlierServer how long ago the client left another server process, if it knew one
+   * @param local whether the server is probably used for development or tests
+   * @param commonChannel the channel that announces a flush
+   * @param subscribed whether the client listens on it
    */
   public record CrashCheck(
-      long startMillis,
-      String history,
-      boolean promoted,
-      String followed,
+      ServerInfo server,
       String predecessor,
-      Duration longestTtl) {}
+      Duration longestTtl,
+      Optional<Duration> sinceEarlierServer,
+      boolean local,
+      String commonChannel,
+      boolean subscribed) {
+
+    private List<Object> arguments() {
+      return List.of(
+          server.reportsStart() ? server.startMillis() : "",
+          predecessor,
+          LeaseMillis.of(longestTtl),
+          server.reportsIdentity() ? server.identity() : " ",
+          server.wasPromoted(),
+          server.followedStream(),
+          sinceEarlierServer.map(since -> Long.toString(since.toMillis())).orElse(""),
+          local,
+          commonChannel,
+          subscribed);
+    }
+  }
 
   /**
    * A running grace period.
@@ -87,10 +107,10 @@ public final class SessionScripts {
    * @param missing the indexes, among the held requests passed to {@link #renew}, of those that no
    *     longer hold their locks
    * @param revocations the encoded revocations that the client has not acknowledged
-   * @param lacksOption whether others have {@code longestTtl}, unlike this client
+   * @param longerTtl the longest TTL of another session; zero unless it exceeds the caller's
    */
   public record Renewed(
-      long serverMillis, List<Integer> missing, List<String> revocations, boolean lacksOption) {}
+      long serverMillis, List<Integer> missing, List<String> revocations, Duration longerTtl) {}
 
   /**
    * Opens a session under a fresh id.
@@ -116,32 +136,33 @@ public final class SessionScripts {
                 ttlMillis,
                 description,
                 ShardKeys.LAYOUT_VERSION));
-    boolean guaranteed = check.isPresent() && !check.get().longestTtl().isZero();
-    if (check.isPresent()) {
-      CrashCheck crash = check.get();
-      Collections.addAll(arguments, crash.startMillis(), crash.predecessor());
-      if (guaranteed) {
-        long longestMillis = LeaseMillis.of(crash.longestTtl());
-        Collections.addAll(
-            arguments, longestMillis, crash.history(), crash.promoted(), crash.followed());
-      }
-    }
-    String[] names = guaranteed ? keys.withRoster(keys.forOpening()) : keys.forOpening();
+    check.ifPresent(crash -> arguments.addAll(crash.arguments()));
+    String[] names = check.isPresent() ? keys.withRoster(keys.forOpening()) : keys.forOpening();
     return ScriptReply.run(
         runner, Script.OPEN_SESSION, SessionScripts::parseOpen, names, arguments.toArray());
   }
 
   private static OpenReply parseOpen(ScriptReply reply) {
     return switch (reply.prefix()) {
-      case "opened ", "sweep ", "untouched ", "marked ", "paused " ->
+      case "opened ", "sweep ", "first ", "untouched ", "marked ", "paused " ->
           new Opened(
-              reply.toLong(reply.word(1)),
+              serverMillis(reply, reply.word(1)),
               reply.toEnum(reply.word(0), ShardState.class),
-              reply.text().endsWith(" mixed"));
+              longerTtl(reply, reply.word(1)));
       case "layout " -> new OtherLayout(reply.textFrom(1));
       case "exists" -> new IdInUse();
       default -> throw reply.unexpected();
     };
+  }
+
+  /** Parses the first part of {@code MILLISECONDS} or {@code MILLISECONDS:TTL}. */
+  private static long serverMillis(ScriptReply reply, String word) {
+    return reply.toLong(word.split(":", 2)[0]);
+  }
+
+  private static Duration longerTtl(ScriptReply reply, String word) {
+    int colon = word.indexOf(':');
+    return colon < 0 ? Duration.ZERO : reply.toDuration(word.substring(colon + 1));
   }
 
   /**
@@ -188,14 +209,17 @@ public final class SessionScripts {
   }
 
   private static Renewed parseRenewal(ScriptReply reply) {
-    boolean mixed = reply.prefix().equals("mixed ");
-    if (!mixed && !reply.prefix().equals("extended ")) {
+    if (!reply.prefix().equals("extended ")) {
       throw reply.unexpected();
     }
     List<String> lines = List.of(reply.textFrom(1).split("\n", -1));
     String[] numbers = lines.get(0).split(" ", -1);
     List<Integer> missing = Stream.of(numbers).skip(1).map(word -> reply.toInt(word) - 1).toList();
-    return new Renewed(reply.toLong(numbers[0]), missing, lines.subList(1, lines.size()), mixed);
+    return new Renewed(
+        serverMillis(reply, numbers[0]),
+        missing,
+        lines.subList(1, lines.size()),
+        longerTtl(reply, numbers[0]));
   }
 
   /**

@@ -4,7 +4,7 @@ import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.options.RedisOptions;
-import dev.holdfast.redis.options.RedisOptions.Reclaim;
+import dev.holdfast.redis.options.RedisOptions.Eviction;
 import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreCheck;
@@ -60,45 +60,14 @@ public final class ServerCheck {
           "",
           null);
     }
-    if (options.reclaim() == Reclaim.GUARANTEED && !info.reportsHistory()) {
-      throw errors.refused(
-          "longestTtl needs run_id, master_replid, uptime_in_seconds and server_time_usec from INFO"
-              + " to detect a crash; connect without a proxy, or remove the option",
-          "",
-          null);
-    }
     List<String> warnings = new ArrayList<>();
     checkEviction(info).ifPresent(warnings::add);
-    versionProblem(info)
-        .ifPresent(it ->
-            warnings.add(
-                "is version %s. %s %s".formatted(info.version(), it.consequence(), it.remedy())));
     if (options.isRedlock() && !info.reportsIdentity()) {
       warnings.add(
           "does not report run_id and master_replid, so a restart just before this client started"
               + " may go unnoticed; use Redlock nodes that are not behind a proxy");
     }
     return warnings.stream().map(text -> "Redis at " + errors.hostAndPort() + " " + text).toList();
-  }
-
-  /** Reports a version on which {@code longestTtl} cannot keep its guarantee in a failover. */
-  public Optional<StoreFinding> versionProblem(ServerInfo info) {
-    // A Cluster stops an isolated primary by other means.
-    boolean needsMinReplicas =
-        options.topology() == Topology.SENTINEL
-            || (options.topology() == Topology.SINGLE && info.isReplicated());
-    if (options.reclaim() != Reclaim.GUARANTEED
-        || !needsMinReplicas
-        || !info.scriptsIgnoreMinReplicas()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new StoreCheck("version", errors.hostAndPort())
-            .problem(
-                Status.UNSAFE,
-                info.product(),
-                "Its scripts ignore min-replicas-to-write, so a partition allows two holders despite longestTtl.",
-                "Upgrade to Redis 6.2.7 or later."));
   }
 
   /** Reports whether held locks can be evicted, regardless of the address's eviction option. */
@@ -120,7 +89,7 @@ public final class ServerCheck {
 
   /** Whether lock keys have a TTL, in which case the volatile-* policies can evict them too. */
   private boolean locksHaveTtl() {
-    return options.topology() == Topology.INDEPENDENT || options.redissonLayout();
+    return !options.hasSessionsOnly();
   }
 
   private String safePolicies() {
@@ -137,12 +106,15 @@ public final class ServerCheck {
             + finding.detail()
             + ". Use "
             + safePolicies();
-    return switch (options.eviction()) {
-      case WARN -> Optional.of(risk + "; eviction=ignore in the address silences this warning");
-      case REFUSE ->
-          throw errors.refused("the address has eviction=refuse, and the server " + risk, "", null);
-      case IGNORE -> Optional.empty();
-    };
+    if (finding.status() == Status.UNSAFE
+        ? options.refusesEvictingServer()
+        : options.eviction() == Eviction.REFUSE) {
+      throw errors.refused(
+          "it " + risk + ", or accept that risk with eviction=ignore in the address", "", null);
+    }
+    return options.eviction() == Eviction.IGNORE
+        ? Optional.empty()
+        : Optional.of(risk + "; eviction=ignore in the address silences this warning");
   }
 
   private void checkMode(String mode) {

@@ -37,6 +37,7 @@ public record ServerInfo(
     Map<String, String> fields) {
 
   private static final Pattern REPLICA = Pattern.compile("ip=([^,]+),port=([1-9]\\d{0,4}),");
+  private static final Pattern REPLICA_OFFSET = Pattern.compile(",offset=(\\d+)");
   private static final Pattern VERSION = Pattern.compile("(\\d+)\\.(\\d+).*");
 
   /** Parses the reply to {@code INFO}, or one section of it. */
@@ -145,11 +146,6 @@ public record ServerInfo(
         || (actualMajor == major && Integer.parseInt(matcher.group(2)) >= minor);
   }
 
-  /** Whether scripts write even while {@code min-replicas-to-write} is not met. */
-  public boolean scriptsIgnoreMinReplicas() {
-    return version.matches("6\\.2\\.[0-6]");
-  }
-
   /** Whether to use sharded pub/sub, which a Cluster supports from Redis 7. */
   public boolean usesShardedPubSub() {
     return mode.equals("cluster") && isAtLeast(7, 0);
@@ -160,9 +156,23 @@ public record ServerInfo(
     return !runId.isEmpty() && !replicationId.isEmpty();
   }
 
-  /** Whether it reports all that is needed to reason about a crash. */
-  public boolean reportsHistory() {
-    return reportsIdentity() && !field("uptime_in_seconds").isEmpty() && startMillis() > 0;
+  /** Whether {@link #startMillis} is known. */
+  public boolean reportsStart() {
+    return !field("uptime_in_seconds").isEmpty() && startMillis() > 0;
+  }
+
+  /** Returns the position in the replication stream that follows the server's last write. */
+  public long replicationOffset() {
+    return parseNumber(field("master_repl_offset"));
+  }
+
+  /** Counts the replicas that have acknowledged the stream up to an offset. */
+  public long replicasAt(long offset) {
+    return fields.entrySet().stream()
+        .filter(ServerInfo::isOnlineReplica)
+        .map(replica -> REPLICA_OFFSET.matcher(replica.getValue()))
+        .filter(found -> found.find() && parseNumber(found.group(1)) >= offset)
+        .count();
   }
 
   /** Returns a time on the server's clock that is one to two seconds before the process started. */

@@ -43,6 +43,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -63,6 +64,7 @@ public final class RedisSession implements StoreSession, BatchExtender, SessionS
   private final SessionEventDispatcher events;
   private final ReclaimingListener holder;
   private final ReplicaConfirmation replicaConfirmation;
+  private final BiConsumer<RedisSession, SessionState> recovery;
   private final AtomicReference<SessionState> state;
   private final SessionSubscription subscription;
   private final RenewalSlack renewalSlack;
@@ -88,12 +90,14 @@ public final class RedisSession implements StoreSession, BatchExtender, SessionS
       SessionEventDispatcher events,
       ReclaimingListener holder,
       ReplicaConfirmation replicaConfirmation,
+      BiConsumer<RedisSession, SessionState> recovery,
       SessionState opening) {
     this.shard = shard;
     this.ttl = ttl;
     this.events = events;
     this.holder = holder;
     this.replicaConfirmation = replicaConfirmation;
+    this.recovery = recovery;
     this.state = new AtomicReference<>(opening);
     this.subscription = new SessionSubscription(shard, this);
     this.renewalSlack = new RenewalSlack(shard.storeContext.time());
@@ -361,8 +365,18 @@ public final class RedisSession implements StoreSession, BatchExtender, SessionS
   <T> T unwrapResult(SessionState stateAtSend, String lockName, T ifGone, ScriptResult<T> result) {
     return switch (result.status()) {
       case DONE, MORE -> result.get();
-      case GONE -> {
+      case GONE, FORGOTTEN -> {
+        if (result.status() == ScriptResult.Status.FORGOTTEN && shard.reclaims) {
+          onFlushed(stateAtSend.id());
+          if (!state().isEnded()) {
+            throw shard.errors.unavailable("has lost its data", lockName, null);
+          }
+        }
         markExpired(stateAtSend);
+        if (!state().isEnded()) {
+          throw shard.errors.unavailable(
+              "rejected a command of a replaced session", lockName, null);
+        }
         yield ifGone;
       }
       case STALE ->
@@ -409,6 +423,22 @@ public final class RedisSession implements StoreSession, BatchExtender, SessionS
         events.onGone();
         return;
       }
+    }
+  }
+
+  /**
+   * Reports that the server has lost the session with this id. The recovery keeps the connection,
+   * because other clients count its subscription.
+   */
+  public void onFlushed(String id) {
+    SessionState current = state();
+    SessionState forgotten = current.forgotten();
+    if (current.phase() == Phase.ATTACHED
+        && current.id().equals(id)
+        && state.compareAndSet(current, forgotten)) {
+      current.connection().onDataLost();
+      events.onDetached();
+      recovery.accept(this, forgotten);
     }
   }
 

@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts a session's grants and renewals only once enough replicas have them. Does nothing unless
- * the address sets {@code minReplicas}.
+ * Accepts a session's grants and renewals only once enough replicas have them, if the address sets
+ * {@code minReplicas}. Under Sentinel, it also accepts a renewal only from a confirmed primary.
  *
  * <p>A grant that arrives by pub/sub is not reported directly. Instead, the request is resent, and
  * the grant in the reply is reported once the replicas confirm it. A new primary therefore never
@@ -116,29 +116,35 @@ public final class ReplicaConfirmation {
 
   // ---- renewals ----------------------------------------------------------------------------
 
-  /** Waits for the replicas to confirm a successful renewal. */
+  /** Waits for the confirmation of a successful renewal. */
   CompletionStage<RenewAnswer> confirmRenewal(
       SessionState state, long sentNanos, RenewAnswer answer) {
-    if (!shard.requiresReplicas || answer != RenewAnswer.RENEWED) {
+    if (!confirmsRenewals() || answer != RenewAnswer.RENEWED) {
       return CompletableFuture.completedFuture(answer);
     }
     releaseOrphans();
-    return state
-        .connection()
-        .awaitReplicationOfKey(shard.keys.replicationMarker())
+    CompletionStage<Void> replicated =
+        shard.requiresReplicas
+            ? state.connection().awaitReplicationOfKey(shard.keys.replicationMarker())
+            : CompletableFuture.completedFuture(null);
+    return replicated
+        .thenCompose(done -> shard.confirmPrimary(state.connection()))
         .thenApply(confirmed -> {
           confirmedRenewalNanos.accumulateAndGet(sentNanos, (a, b) -> b - a > 0 ? b : a);
           return answer;
         });
   }
 
+  private boolean confirmsRenewals() {
+    return shard.requiresReplicas || shard.confirmsPrimary;
+  }
+
   /**
-   * Returns the time from which the session's TTL is counted after a reattachment. Replicas do not
-   * confirm a reattachment, so if they are required, this is the time of the last confirmed
-   * renewal.
+   * Returns the time from which the session's TTL is counted after a reattachment. Nobody confirms
+   * a reattachment, so if renewals need a confirmation, this is the time of the last confirmed one.
    */
   public long validityStartNanos(long sentNanos) {
-    return shard.requiresReplicas ? confirmedRenewalNanos.get() : sentNanos;
+    return confirmsRenewals() ? confirmedRenewalNanos.get() : sentNanos;
   }
 
   // ---- grants ------------------------------------------------------------------------------

@@ -54,17 +54,7 @@ public final class SessionOpener {
           if (reply instanceof SessionScripts.Opened opened) {
             shard.clockStepDetector.observe(
                 connection, opened.serverMillis(), sentNanos, shard.storeContext.time().nanos());
-            if (opened.lacksOption()) {
-              shard.shared.missingOption().onOthersSeen(ttl);
-            }
-            if (opened.state() == ShardState.SWEEP) {
-              shard.sweeper.start(connection);
-            } else if (opened.state() != ShardState.OPENED) {
-              shard.grace.awaitEnd(connection);
-              if (!id.equals(NO_SESSION)) {
-                shard.shared.beginPauses().run();
-              }
-            }
+            onOpened(shard, connection, id, opened);
             return opened.state();
           } else if (reply instanceof SessionScripts.OtherLayout other) {
             throw shard.errors.layoutMismatch(
@@ -73,5 +63,22 @@ public final class SessionOpener {
             throw new IllegalStateException("The session id " + id + " is already in use");
           }
         });
+  }
+
+  private static void onOpened(
+      ShardContext shard, ShardConnection connection, String id, SessionScripts.Opened opened) {
+    ShardState state = opened.state();
+    boolean ordinary = state == ShardState.OPENED || state == ShardState.SWEEP;
+    if (state == ShardState.SWEEP) {
+      shard.sweeper.start(connection);
+    } else if (!ordinary && state != ShardState.FIRST) {
+      shard.grace.awaitEnd(connection);
+    }
+    if (!id.equals(NO_SESSION)) {
+      shard.crashDetector.onLongerTtl(opened.longerTtl(), shard.grace.isPaused());
+      if (!ordinary) {
+        shard.shared.beginPauses().run();
+      }
+    }
   }
 }

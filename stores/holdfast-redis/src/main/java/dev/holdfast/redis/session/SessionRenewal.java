@@ -106,9 +106,7 @@ final class SessionRenewal {
                   .map(index -> heldRequests.get(index).id())
                   .collect(toSet()));
     }
-    if (renewed.lacksOption()) {
-      shard.shared.missingOption().onOthersSeen(session.ttl());
-    }
+    shard.crashDetector.onLongerTtl(renewed.longerTtl(), shard.grace.isPaused());
     shard.sweeper.startIfDue(state.connection());
     return RenewAnswer.RENEWED;
   }

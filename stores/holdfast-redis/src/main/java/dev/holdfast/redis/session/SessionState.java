@@ -14,6 +14,7 @@ import java.util.List;
  * ATTACHED  --disconnected-------&gt; DETACHED
  * ATTACHING --disconnected-------&gt; DETACHED
  * ATTACHING --renewed, recovered-&gt; ATTACHED
+ * ATTACHED  --flushed------------&gt; ATTACHING
  * ATTACHED, DETACHED, ATTACHING --newer connection--&gt; ATTACHING
  * ATTACHED, DETACHED, ATTACHING --gone or closed----&gt; ENDED (final)
  * </pre>
@@ -74,6 +75,11 @@ public record SessionState(
 
   SessionState attachingTo(ShardConnection next) {
     return new SessionState(Phase.ATTACHING, id, next, serverIdentity, recoveryIds);
+  }
+
+  /** For a session that its server has lost, so that it must recover as on another server. */
+  public SessionState forgotten() {
+    return new SessionState(Phase.ATTACHING, id, connection, /* serverIdentity= */ "", recoveryIds);
   }
 
   /** Records the session that a recovery is about to move the requests to. */

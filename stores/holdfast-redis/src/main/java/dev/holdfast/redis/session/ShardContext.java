@@ -10,13 +10,13 @@ import dev.holdfast.redis.grace.GracePeriod;
 import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
-import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,6 +29,7 @@ import java.util.function.Supplier;
 public final class ShardContext {
 
   public final ShardKeys keys;
+  public final String commonChannel;
   public final RedisErrors errors;
   public final StoreContext storeContext;
   final Duration timeout;
@@ -36,13 +37,19 @@ public final class ShardContext {
   /** Whether replicas must confirm grants and renewals. */
   final boolean requiresReplicas;
 
+  /** Whether the client begins grace periods and reclaims lost leases. */
+  public final boolean reclaims;
+
+  /** Whether a session counts as extended only once others confirm the primary. */
+  final boolean confirmsPrimary;
+
   final ClockStepDetector clockStepDetector;
   public final ShardAdmin admin;
   final ShardSweeper sweeper;
   final OutOfMemoryRetry outOfMemoryRetry;
   final SharedByShards shared;
   public final ClosedSessionCleanup closedSessionCleanup = new ClosedSessionCleanup();
-  public final SessionIds sessionIds;
+  public final SessionIds sessionIds = new SessionIds();
   public final CrashDetector crashDetector;
   public final GracePeriod grace;
 
@@ -65,8 +72,10 @@ public final class ShardContext {
     this.storeContext = storeContext;
     this.timeout = options.timeout();
     this.requiresReplicas = options.minReplicas() > 0;
-    this.sessionIds = new SessionIds(options.reclaim() == Reclaim.GUARANTEED);
-    this.crashDetector = new CrashDetector(options, storeContext.time());
+    this.reclaims = options.reclaims();
+    this.confirmsPrimary = options.confirmsPrimary();
+    this.commonChannel = keys.commonChannel(options.database());
+    this.crashDetector = new CrashDetector(commonChannel, options, storeContext.time());
     this.grace =
         new GracePeriod(
             keys, options, storeContext, errors, new LiveSessions(), shared.pauseMeter());
@@ -96,6 +105,24 @@ public final class ShardContext {
     @Override
     public void retryRequests() {
       sessionsByChannel.values().forEach(session -> session.subscription().retryRequests());
+    }
+  }
+
+  /** Follows each write that opens or renews a session. */
+  public CompletionStage<Void> confirmPrimary(ShardConnection connection) {
+    return confirmsPrimary
+        ? shared.confirmPrimary().apply(connection)
+        : CompletableFuture.completedFuture(null);
+  }
+
+  /**
+   * Subscribes to the channel that announces a flush. To be called only once the server has a
+   * session of this client: subscribers without any data are the proof of a flush. A client that
+   * misses the message finds out with its next call.
+   */
+  public void listenForFlush(ShardConnection connection) {
+    if (reclaims && !connection.subscriptions().contains(commonChannel)) {
+      var _ = connection.subscriptions().subscribeOrDefer(commonChannel, () -> {});
     }
   }
 

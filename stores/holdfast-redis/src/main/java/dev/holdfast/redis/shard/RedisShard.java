@@ -169,15 +169,18 @@ public final class RedisShard {
             events,
             ReclaimingListener.of(listener),
             replicaConfirmation,
+            this::reattach,
             opening);
     shardContext.sessionsByChannel.put(channel, session);
     return session
         .subscription()
         .subscribe(connection, id)
         .thenCompose(subscribed -> SessionOpener.open(shardContext, connection, id, ttl))
-        .handle((opened, failure) -> {
+        .thenCompose(opened -> shardContext.confirmPrimary(connection))
+        .handle((confirmed, failure) -> {
           if (failure == null
               && session.compareAndSetState(opening, opening.withPhase(Phase.ATTACHED))) {
+            shardContext.listenForFlush(connection);
             return session;
           }
           shardContext.sessionsByChannel.remove(channel);
@@ -196,6 +199,10 @@ public final class RedisShard {
         });
   }
 
+  private void reattach(RedisSession session, SessionState attaching) {
+    new SessionReattachment(shardContext, session).start(attaching);
+  }
+
   /** Drops all sessions after the store has closed. */
   public void clearSessions() {
     shardContext.sessionsByChannel.clear();
@@ -208,10 +215,7 @@ public final class RedisShard {
       shardContext.crashDetector.observe(connection);
       shardContext.grace.onConnected(connection);
       for (RedisSession session : shardContext.sessionsByChannel.values()) {
-        session
-            .beginAttaching(connection)
-            .ifPresent(
-                attaching -> new SessionReattachment(shardContext, session).start(attaching));
+        session.beginAttaching(connection).ifPresent(attaching -> reattach(session, attaching));
       }
       sendPauseCheck(connection);
     }
@@ -227,6 +231,10 @@ public final class RedisShard {
 
     @Override
     public void onMessage(String channel, String message) {
+      if (channel.equals(shardContext.commonChannel)) {
+        shardContext.sessionsByChannel.values().forEach(session -> session.onFlushed(session.id()));
+        return;
+      }
       shardContext.closedSessionCleanup.observe(message);
       shardContext.grace.onMessage(message);
       RedisSession session = shardContext.sessionsByChannel.get(channel);

@@ -1,9 +1,11 @@
 package dev.holdfast.redis.topology;
 
+import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.Endpoint;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /** Finds the server that is currently the primary of a shard. */
 public interface PrimaryLocator {
@@ -17,6 +19,17 @@ public interface PrimaryLocator {
   /** Locates the primary again while an attempt is in progress. */
   default CompletionStage<Endpoint> recheck(int shard) {
     return locate(shard);
+  }
+
+  /**
+   * Succeeds if the server was still the primary after its last write, or if only the server itself
+   * can tell.
+   *
+   * @param replication reads the server's {@code INFO replication}
+   */
+  default CompletionStage<Void> confirm(
+      Endpoint server, Supplier<CompletionStage<ServerInfo>> replication) {
+    return CompletableFuture.completedFuture(null);
   }
 
   /** Whether the primary can change. */

@@ -4,6 +4,7 @@ import dev.holdfast.redis.driver.Dialer;
 import dev.holdfast.redis.driver.LettuceDriver;
 import dev.holdfast.redis.driver.TextCodec;
 import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
 import io.lettuce.core.RedisClient;
@@ -18,6 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Locates the primary through Sentinel, and reports failovers as the sentinels announce them. Runs
@@ -29,6 +31,7 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
   private static final Duration STARTUP_WAIT_MAX = Duration.ofMillis(500);
 
   private final SentinelQuorumQuery query;
+  private final PrimaryConfirmation confirmation;
   private final List<SentinelFailoverListener> listeners;
   private final Consumer<Predicate<Endpoint>> disconnectIf;
   private final SentinelFailovers failovers;
@@ -46,6 +49,7 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
    */
   public SentinelPrimaryLocator(
       SentinelQuorumQuery query,
+      PrimaryConfirmation confirmation,
       RedisClient client,
       Dialer dialer,
       RedisOptions options,
@@ -53,6 +57,7 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
       Switchover switchover,
       Consumer<Predicate<Endpoint>> disconnectIf) {
     this.query = query;
+    this.confirmation = confirmation;
     this.disconnectIf = disconnectIf;
     this.scheduler = scheduler;
     this.failovers =
@@ -102,6 +107,19 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
       Scheduler.Timer _ = scheduler.schedule(() -> listening.complete(null), startupWaitNanos);
     }
     return listening;
+  }
+
+  @Override
+  public CompletionStage<Void> confirm(
+      Endpoint server, Supplier<CompletionStage<ServerInfo>> replication) {
+    return confirmation
+        .confirm(server, replication)
+        .whenComplete((confirmed, failure) -> {
+          if (failure != null) {
+            // The announcement of a failover may have been lost.
+            refreshPrimary(failovers::onReply);
+          }
+        });
   }
 
   @Override

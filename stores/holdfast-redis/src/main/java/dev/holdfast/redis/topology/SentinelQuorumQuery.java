@@ -8,6 +8,7 @@ import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.spi.Endpoint;
 import io.lettuce.core.api.async.RedisAsyncCommands;
+import io.lettuce.core.output.StatusOutput;
 import io.lettuce.core.output.ValueListOutput;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
@@ -16,10 +17,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,6 +101,46 @@ public final class SentinelQuorumQuery {
     return queries.query(sentinel, Dialer.Role.SENTINEL, this::querySentinel);
   }
 
+  /**
+   * What a sentinel says of a server.
+   *
+   * @param confirms whether it names the server as the primary, and is not cut off from its peers
+   * @param replicas how many replicas it knows, including dead ones; empty if it does not say
+   */
+  record Vote(boolean confirms, OptionalInt replicas) {}
+
+  /**
+   * Asks one sentinel. An address may list only those that are cut off with the primary, so each is
+   * also asked about its peers. A user who may not run {@code CKQUORUM} relies on the address.
+   */
+  CompletionStage<Vote> vote(Endpoint sentinel, Endpoint server) {
+    return queries.query(
+        sentinel,
+        Dialer.Role.SENTINEL,
+        commands -> {
+          CompletionStage<Boolean> hasQuorum =
+              commands
+                  .dispatch(
+                      CommandType.SENTINEL,
+                      new StatusOutput<>(TextCodec.INSTANCE),
+                      arguments("CKQUORUM"))
+                  .toCompletableFuture()
+                  .handle((ok, failure) ->
+                      failure == null
+                          || RedisErrors.serverError(failure)
+                              .filter(error -> !error.startsWith("NOQUORUM"))
+                              .isPresent());
+          return querySentinel(commands)
+              .thenCombine(
+                  hasQuorum,
+                  (reply, quorum) ->
+                      reply
+                          .map(known ->
+                              new Vote(quorum && known.primary().equals(server), known.replicas()))
+                          .orElse(new Vote(false, OptionalInt.empty())));
+        });
+  }
+
   private void decide(Replies replies, CompletableFuture<Endpoint> result) {
     boolean allFinished = replies.succeeded() + replies.failed() == sentinels.size();
     boolean majority = replies.succeeded() > sentinels.size() / 2;
@@ -152,18 +195,13 @@ public final class SentinelQuorumQuery {
     // after Java 8 return stages that never complete.
     return sentinel
         .dispatch(
-            CommandType.SENTINEL,
-            new ValueListOutput<>(TextCodec.INSTANCE),
-            new CommandArgs<>(TextCodec.INSTANCE).add(subcommand).add(masterName))
+            CommandType.SENTINEL, new ValueListOutput<>(TextCodec.INSTANCE), arguments(subcommand))
         .toCompletableFuture()
         .thenApply(fields -> Objects.requireNonNullElse(fields, List.of()));
   }
 
-  /** Completes with what a sentinel knows about the primary, such as its failover settings. */
-  public CompletionStage<Map<String, String>> describePrimary(Endpoint sentinel) {
-    return queries
-        .query(sentinel, Dialer.Role.SENTINEL, commands -> sendSentinelCommand(commands, "MASTER"))
-        .thenApply(SentinelQuorumQuery::toFields);
+  private CommandArgs<String, String> arguments(String subcommand) {
+    return new CommandArgs<>(TextCodec.INSTANCE).add(subcommand).add(masterName);
   }
 
   private static Map<String, String> toFields(List<String> pairs) {
@@ -181,13 +219,16 @@ public final class SentinelQuorumQuery {
     Map<String, String> fields = toFields(details);
     Endpoint primary = new Endpoint(address.get(0), Integer.parseInt(address.get(1)));
     long epoch = Long.parseLong(fields.getOrDefault("config-epoch", "0"));
+    OptionalInt replicas =
+        Stream.ofNullable(fields.get("num-slaves")).mapToInt(Integer::parseInt).findAny();
     if (!fields.getOrDefault("flags", "").contains("failover_in_progress")) {
-      return Optional.of(new SentinelReply(primary, epoch, null, /* idle= */ !fields.isEmpty()));
+      return Optional.of(
+          new SentinelReply(primary, epoch, null, /* idle= */ !fields.isEmpty(), replicas));
     }
     Endpoint outgoing =
         new Endpoint(
             fields.getOrDefault("ip", primary.host()),
             Integer.parseInt(fields.getOrDefault("port", address.get(1))));
-    return Optional.of(new SentinelReply(primary, epoch, outgoing, /* idle= */ false));
+    return Optional.of(new SentinelReply(primary, epoch, outgoing, /* idle= */ false, replicas));
   }
 }

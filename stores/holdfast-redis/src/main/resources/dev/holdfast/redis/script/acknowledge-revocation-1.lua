@@ -9,6 +9,7 @@ ARGV[3] request    the request that the note is about
 
 Returns 'acknowledged'  no note about the request is left
         'gone'          the session has ended
+        'forgotten'     the server has lost the session
         'stale'         a newer connection has taken over
 
 Complexity  O(n) with n notes that wait for the client, 50,000 bytes at most

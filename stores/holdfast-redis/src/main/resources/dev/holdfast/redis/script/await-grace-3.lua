@@ -15,7 +15,7 @@ Returns 'over'                 locks are granted
 
 Complexity  O(n) with n reported sessions
 Tested by   AwaitGraceScriptTest
-Keeps       A guaranteed pause ends only at its limit, or after its minimum if nobody is awaited.
+Keeps       A pause ends only at its limit, or after its minimum if nobody is awaited.
             Out of memory: the first write is one that Redis still allows.
 Twice       Nothing more changes, unless the pause has become due.
 ]]
@@ -29,14 +29,13 @@ if #ended > 0 then
   redis.call('HDEL', roster, unpack(ended))
 end
 -- The roster lists the sessions that the grace period awaits, and an attached session has arrived.
--- The roster still has such a session if its client lacks longestTtl and attached before the period
--- began.
+-- The roster still has such a session if it attached before the period began.
 for id in string.gmatch(attached, '%S+') do
   redis.call('HDEL', roster, id)
 end
 
 local shard = readShard(sessions, '')
-local from, ends = readPause(shard)
+local from, ends, longest = readPause(shard)
 if not from then
   return 'over'
 end
@@ -45,11 +44,10 @@ local excess = from - math.ceil(shard.now) - OVERLAP_MILLIS
 if excess > 0 then
   from, ends = from - excess, ends - excess
   redis.call('PERSIST', sessions)
-  writePause(shard, from, ends)
+  writePause(shard, from, ends, longest)
 end
 
-local guaranteed, awaited = isGuaranteedPause(from, ends), {}
-local sample = guaranteed and redis.call('HRANDFIELD', roster, 11, 'WITHVALUES') or {}
+local awaited, sample = {}, redis.call('HRANDFIELD', roster, 11, 'WITHVALUES')
 for i = 1, #sample, 2 do
   if sample[i] ~= HISTORY_FIELD and #awaited < 10 then
     awaited[#awaited + 1] = '\n' .. sample[i + 1]
@@ -59,8 +57,5 @@ local due = #awaited == 0 and from or ends
 if shard.now < due then
   return 'paused ' .. integer(math.ceil(due - shard.now)) .. table.concat(awaited)
 end
-redis.call('HDEL', sessions, PAUSE_FIELD)
-if guaranteed then
-  redis.call('HDEL', sessions, MARK_FIELD)
-end
+redis.call('HDEL', sessions, PAUSE_FIELD, MARK_FIELD)
 return 'over'

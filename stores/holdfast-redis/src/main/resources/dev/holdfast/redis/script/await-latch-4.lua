@@ -13,6 +13,7 @@ ARGV[3] request    the id under which it awaits the latch
 Returns 'applied ROUND FROM COUNT'  the last round, 0 for none; the first of its unbroken series;
                                     the remaining count
         'gone'                      the session has ended
+        'forgotten'                 the server has lost the session
         'stale'                     a newer connection has taken over
 
 Complexity  O(1), with up to 20 entries of sessions that have ended removed

@@ -24,6 +24,7 @@ Returns 'changed PERMITS'       so many there are now, by this call or an earlie
         'more'                  it is changed, or was deleted, and there is more to hand off or to
                                 refuse, call again; behind a deletion the last answer is 'not-set'
         'gone'                  the session has ended
+        'forgotten'             the server has lost the session
         'stale'                 a newer connection has taken over
 
 Complexity  O(log n) with n waiters and sharers, and O(log n) for each of 1,000 waiters and 1,000

@@ -16,6 +16,7 @@ Returns 'applied ROUND FROM COUNT'  this request has counted, or the count is ze
         'other ROUND FROM COUNT'    another round is the last one, 0 for none
         'more'                      the round has ended, and some were told of it, call again
         'gone'                      the session has ended
+        'forgotten'                 the server has lost the session
         'stale'                     a newer connection has taken over
 
 Complexity  O(1), with up to 500 clients notified, and the count-downs freed in the background

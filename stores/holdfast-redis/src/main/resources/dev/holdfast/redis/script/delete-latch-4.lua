@@ -13,6 +13,7 @@ ARGV[3] present    the last round, over or not, 1 or more
 Returns 'applied ROUND FROM COUNT'  nothing of it is left: 0 0 0
         'other ROUND FROM COUNT'    another round is the last one, 0 for none
         'gone'                      the session has ended
+        'forgotten'                 the server has lost the session
         'stale'                     a newer connection has taken over
 
 Complexity  O(1), with up to 500 clients notified, and the count-downs freed in the background

@@ -9,13 +9,14 @@ ARGV[1] session    the caller's session
 ARGV[2] epoch      number of the caller's connection, 1 or more
 Further ones       for each of these records, the request that holds
 
-Returns 'extended MILLISECONDS'  the session lives; the server's time. Behind it, each after a
-                                 space, the places of the records that are missing, or name another
-                                 holder than these requests: 1 for the first. Then, each after a
-                                 line feed, what operators have taken away and the client has not
-                                 acknowledged: REQUEST TOKEN RECORD BY
-        'mixed MILLISECONDS'     the same, and others have longestTtl, which the caller lacks
+Returns 'extended MILLISECONDS'  the session lives; the server's time, and ':TTL' if another session
+                                 has a longer one. Behind it, each after a space, the places of the
+                                 records that are missing, or name another holder than these
+                                 requests: 1 for the first. Then, each after a line feed, what
+                                 operators have taken away and the client has not acknowledged:
+                                 REQUEST TOKEN RECORD BY
         'gone'                   the session has ended
+        'forgotten'              the server has lost the session
         'stale'                  a newer connection has taken over
 
 Complexity  O(n) with n records
@@ -28,7 +29,7 @@ local sessions = KEYS[1]
 local session, epoch = ARGV[1], ARGV[2]
 local records, requests = {unpack(KEYS, 2)}, {unpack(ARGV, 3)}
 
-local fields = redis.call('HMGET', sessions, session, '!' .. session, OPTION_FIELD)
+local fields = redis.call('HMGET', sessions, session, '!' .. session, LONGEST_FIELD)
 local shard = newShard(sessions, session, fields[1])
 local rejected = checkCaller(shard, epoch)
 if rejected then
@@ -47,5 +48,5 @@ local now, ttl = math.ceil(shard.now), sessionTtl(shard.entry)
 local _, notes = decodeRevocations(fields[2])
 redis.call('HDEL', sessions, session)
 redis.call('HSET', sessions, session, encodeSession(now + ttl, ttl, epoch))
-local mixed = trackOption(shard, now + ttl, fields[3])
-return (mixed and 'mixed ' or 'extended ') .. integer(now) .. missing .. notes
+local longer = trackLongestTtl(shard, now + ttl, ttl, fields[3])
+return 'extended ' .. integer(now) .. longer .. missing .. notes

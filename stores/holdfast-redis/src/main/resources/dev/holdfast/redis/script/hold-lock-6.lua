@@ -18,6 +18,7 @@ ARGV[4] holdMillis    milliseconds from now, 0 to remove the minimum hold
 Returns 'stored'       the minimum hold is set or removed
         'not-holding'  the request does not hold the lock
         'gone'         the session has ended
+        'forgotten'    the server has lost the session
         'stale'        a newer connection has taken over
 
 Complexity  O(log n) with n waiters

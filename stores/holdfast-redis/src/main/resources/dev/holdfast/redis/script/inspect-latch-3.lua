@@ -11,6 +11,7 @@ ARGV[2] epoch      number of the caller's connection, 1 or more
 Returns 'applied ROUND FROM COUNT'  the last round, 0 for none; the first of its unbroken series;
                                     the remaining count
         'gone'                      the session has ended
+        'forgotten'                 the server has lost the session
         'stale'                     a newer connection has taken over
 
 Complexity  O(1)

@@ -11,6 +11,7 @@ ARGV[3] request    the id under which it awaits the latch
 Returns 'left'     it was remembered
         'absent'   it was not
         'gone'     the session has ended
+        'forgotten'  the server has lost the session
         'stale'    a newer connection has taken over
 
 Complexity  O(1)

@@ -11,6 +11,7 @@ ARGV[3] report    the text, '' to remove it
 
 Returns 'published'  done
         'gone'       the session has ended
+        'forgotten'  the server has lost the session
         'stale'      a newer connection has taken over
 
 Complexity  O(n) with n reports

@@ -17,6 +17,7 @@ Returns 'held'          it holds all units, now under the fresh session
         'queued'        it waits, now under the fresh session
         'missing'       none of these sessions has it
         'gone'          the fresh session has ended
+        'forgotten'     the server has lost the session
         'stale'         a newer connection has taken over
 
 Complexity  O(1)
@@ -24,7 +25,7 @@ Called by   RebaseLock
 Keeps       S4: only this very request is moved, and its sequence and place stay. Not from just any
             session: a call that arrives late must not take it from a session that is fresher.
             Out of memory: the first write is one that Redis still allows.
-Twice       The second call finds it under the fresh session, and at most prolongs a pause.
+Twice       The second call finds it under the fresh session.
 ]]
 local sessions, record, queue, waiters = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local session, epoch, request, former = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
@@ -34,7 +35,6 @@ local rejected = checkCaller(shard, epoch)
 if rejected then
   return rejected
 end
-prolongBestEffortPause(shard)
 local holder = decodeRecord(redis.call('GET', record) or '')
 holder = holder and holder.request == request and holder
 local text = not holder and redis.call('HGET', waiters, request)

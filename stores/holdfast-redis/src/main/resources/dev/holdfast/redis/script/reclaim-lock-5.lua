@@ -17,9 +17,10 @@ ARGV[7] duration   remaining lease time in milliseconds; 0 for none
 ARGV[8] notice     a forced revocation of this lock, without its leading REQUEST
 
 Returns 'stored'       the request holds under the caller's session
-        'not-holding'  the lock may have been granted since, or the permits are not available
+        'not-holding'  the lock may have been granted since, or the permit count is lost
         'more'         the work limit was reached, call again
         'gone'         the session has ended
+        'forgotten'    the server has lost the session
         'stale'        a newer connection has taken over
 
 Complexity  O(log n) with n waiters and sharers, for each of 1,000 sharers at most that give way
@@ -27,7 +28,7 @@ Tested by   ReclaimLockScriptTest
 Keeps       S1: of two conflicting leases the later one stays, because the other had ended before
             its grant. S4: a request is never taken from another session.
             Out of memory: the first write is one that Redis still allows.
-Twice       The lease time counts from the second call, which may also prolong a pause.
+Twice       The lease time counts from the second call.
 ]]
 local sessions, record, queue, waiters, holders = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 local session, epoch, request, about, units = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
@@ -38,7 +39,6 @@ local rejected = checkCaller(shard, epoch)
 if rejected then
   return rejected
 end
-prolongBestEffortPause(shard)
 local lock = loadLock(shard, record, queue, waiters, holders, redis.call('GET', record))
 local sharer, bound = readRequest(lock, request), leaseBound(shard, duration)
 
@@ -67,16 +67,8 @@ if not mark or tonumber(sequence) <= mark.base or lock.semaphore and not lock.te
   return 'not-holding'
 end
 
--- In a guaranteed pause, the excess can only be lost releases, which end with their sessions.
-if lock.semaphore and not isGuaranteedPause(readPause(shard)) then
-  local used = lock.used
-  findDeadSharers(lock, newScan(), tonumber(units))
-  if lock.used + units > lock.capacity then
-    return 'not-holding'
-  end
-  lock.used = used
-end
-
+-- Permits may exceed the capacity. The excess can only be lost releases, which end with their
+-- sessions.
 local rivals = {lock.named}
 if units == 'all' then
   for _, id in ipairs(redis.call('ZRANGE', holders, 0, SHARERS_MAX - 1)) do

@@ -14,6 +14,7 @@ ARGV[3] request    the request's id
 Returns 'released free|held|more'     it held or waited, and does no more
         'not-holding free|held|more'  it neither held nor waited
         'gone'                        the session has ended
+        'forgotten'                   the server has lost the session
         'stale'                       a newer connection has taken over
         held: another request holds; more: the work limit was reached, call again
 

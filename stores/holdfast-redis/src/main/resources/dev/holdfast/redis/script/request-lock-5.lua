@@ -25,6 +25,7 @@ Returns 'granted SEQUENCE alone|others'       it holds all units; others: somebo
         'exhausted'                           no sequence is left below 2^53
         'grace'                               holders are reclaiming their leases; nothing is changed
         'gone'                                the session has ended
+        'forgotten'                           the server has lost the session
         'stale'                               a newer connection has taken over
 
 Complexity  O(1) when free; O(log n) with n waiters and sharers, and O(log n) for each of 100

@@ -19,6 +19,7 @@ Returns 'all SEQUENCES'         every lock is granted
         'exhausted'             no sequence is left below 2^53
         'grace'                 holders are reclaiming their leases; nothing is changed
         'gone'                  the session has ended
+        'forgotten'             the server has lost the session
         'stale'                 a newer connection has taken over
         SEQUENCES: those of the locks granted, in order and parted by commas; - for none
 

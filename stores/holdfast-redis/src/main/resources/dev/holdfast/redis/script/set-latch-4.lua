@@ -18,6 +18,7 @@ Returns 'applied ROUND FROM COUNT'  the round that this request has begun; the f
         'more'                      some who await the ended round were told, call again
         'exhausted'                 no number is left below 2^53
         'gone'                      the session has ended
+        'forgotten'                 the server has lost the session
         'stale'                     a newer connection has taken over
 
 Complexity  O(1), with up to 500 clients notified

@@ -14,6 +14,7 @@ ARGV[4] lease      milliseconds that the lease lasts from now, 1 or more
 Returns 'settled'      the request holds, and its lease is bounded
         'not-holding'  it does not hold, or its bound has passed
         'gone'         the session has ended
+        'forgotten'    the server has lost the session
         'stale'        a newer connection has taken over
 
 Complexity  O(1); O(log n) with n sharers

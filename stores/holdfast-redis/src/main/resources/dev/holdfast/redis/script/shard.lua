@@ -26,7 +26,11 @@ end
 
 -- Returns the reply for a caller that must not proceed, otherwise nil.
 local function checkCaller(shard, epoch)
-  if not shard.entry or shard.entry <= shard.clock then
+  if not shard.entry then
+    -- The table has a counter from its first use, and a mark while leases can be reclaimed.
+    local counter, mark = unpack(redis.call('HMGET', shard.sessions, '#', '^'))
+    return (mark or not counter) and 'forgotten' or 'gone'
+  elseif shard.entry <= shard.clock then
     return 'gone'
   end
   local attached = sessionEpoch(shard.entry)

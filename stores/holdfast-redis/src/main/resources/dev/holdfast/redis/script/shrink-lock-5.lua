@@ -17,6 +17,7 @@ Returns 'shrunk'       it holds so many units, or held no more than that before
         'not-holding'  it does not hold, or its bound has passed
         'more'         it is shrunk, and there is more to hand off, call again
         'gone'         the session has ended
+        'forgotten'    the server has lost the session
         'stale'        a newer connection has taken over
 
 Complexity  O(log n) with n waiters and sharers, and O(log n) for each of 100 waiters and 1,000

@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 
-/** The clients of a deployment, all with {@code longestTtl}, and what they report. */
+/** The clients of a deployment, and what they report. */
 final class Fleet implements AutoCloseable {
 
   private final Deployment deployment;
@@ -36,18 +36,18 @@ final class Fleet implements AutoCloseable {
   /**
    * Returns once the deployment grants locks.
    *
-   * @param ttl every client's TTL and {@code longestTtl}
+   * @param ttl every client's TTL. With the default one, the address has no option for the pause
    * @param moreOptions empty, or options that each begin with {@code &}
    */
   static Fleet of(Deployment deployment, Duration ttl, String moreOptions)
       throws InterruptedException {
     deployment.awaitReplication();
-    // A new server pauses for as long as its first client asks, so a short TTL saves time.
-    try (LockClient first = LockClient.connect(deployment.uri() + "?ttl=2s&longestTtl=2s")) {
+    try (LockClient first = LockClient.connect(deployment.uri())) {
       first.lock(TAG + "first").acquire(WAIT).close();
     }
     long seconds = ttl.toSeconds();
-    return new Fleet(deployment, "?ttl=" + seconds + "s&longestTtl=" + seconds + "s" + moreOptions);
+    String longest = seconds == 30 ? "" : "&longestTtl=" + seconds + "s";
+    return new Fleet(deployment, "?ttl=" + seconds + "s" + longest + moreOptions);
   }
 
   LockClient connect(String name) {

@@ -15,13 +15,12 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The guarantee of {@code longestTtl} assumes that a replaced primary acknowledges no write later
- * than 3 s after a client reaches its successor. These tests check that the recommended server
- * settings achieve this when all links of the primary fail together.
+ * The grace period assumes that a replaced primary of a Cluster acknowledges no write later than 3
+ * s after a client reaches its successor. These tests check that the recommended server settings
+ * achieve this when all links of the primary fail together.
  *
  * <p>{@code -Dfailover.survey=RUNS} prints the figures of that many concurrent runs, also for
  * settings that are not recommended.
@@ -32,29 +31,11 @@ class IsolatedPrimaryTest {
   private static final String SURVEY = "failover.survey";
   private static final Duration OVERLAP_MAX = Duration.ofSeconds(3);
 
-  @ParameterizedTest(name = "down-after {0} s, max-lag {1} s")
-  @CsvSource({"5, 6", "2, 3"})
-  void sentinel_withALagOfOneSecondAboveTheDetectionTime_stopsWritesInTime(int downAfter, int lag)
-      throws Exception {
-    assertStopsInTime(measureSentinel(downAfter, lag));
-  }
-
   @ParameterizedTest(name = "node timeout {0} s")
   @ValueSource(ints = {2, 6})
   void cluster_withANodeTimeoutOfAtMostSixSeconds_stopsWritesInTime(int nodeTimeout)
       throws Exception {
     assertStopsInTime(measureCluster(nodeTimeout));
-  }
-
-  @ParameterizedTest(name = "down-after {0} s, max-lag {1} s")
-  @CsvSource({"5, 10", "5, 7", "5, 5", "2, 4", "1, 3"})
-  @EnabledIfSystemProperty(named = SURVEY, matches = "\\d+")
-  void sentinel_withOtherSettings_stopsWritesAfterTheLag(int downAfter, int lag) throws Exception {
-    // Replicas acknowledge once a second, and the primary checks whole seconds once a second.
-    assertThat(measureSentinel(downAfter, lag))
-        .allSatisfy(run ->
-            assertThat(run.lastOldWrite())
-                .isCloseTo(Duration.ofMillis(lag * 1000L + 500), Duration.ofSeconds(2)));
   }
 
   @ParameterizedTest(name = "node timeout {0} s")
@@ -76,12 +57,6 @@ class IsolatedPrimaryTest {
           assertThat(run.lastOldWrite()).as("writes after the cut").isPositive();
           assertThat(run.overlap()).as("%s", run).isLessThanOrEqualTo(OVERLAP_MAX);
         });
-  }
-
-  private static List<WriteOverlap> measureSentinel(int downAfter, int lag) throws Exception {
-    return measure(
-        "Sentinel, down-after %d s, max-lag %d s".formatted(downAfter, lag),
-        () -> new SentinelDeployment(Duration.ofSeconds(downAfter), Duration.ofSeconds(lag)));
   }
 
   private static List<WriteOverlap> measureCluster(int nodeTimeout) throws Exception {

@@ -8,21 +8,17 @@ import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
 
-/** A primary with two replicas and three sentinels, configured as the manual recommends. */
+/** A primary with two replicas and three sentinels, which keep Redis's own defaults. */
 final class SentinelDeployment implements Deployment {
 
   private final RedisSentinel group;
   private final RedisServer firstPrimary;
   private final List<RedisServer> replicas;
 
-  SentinelDeployment(Duration downAfter, Duration maxLag) {
+  SentinelDeployment(Duration downAfter) {
     group =
         RedisSentinel.builder()
-            .servers(server ->
-                server
-                    .version(ServerUnderTest.version())
-                    .config("min-replicas-to-write 1")
-                    .config("min-replicas-max-lag " + maxLag.toSeconds()))
+            .servers(server -> server.version(ServerUnderTest.version()))
             .downAfter(downAfter)
             .proxied()
             .start();

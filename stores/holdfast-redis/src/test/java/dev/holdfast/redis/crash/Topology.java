@@ -13,8 +13,7 @@ enum Topology {
     return this == SENTINEL ? startSentinel() : new ClusterDeployment(DETECTION, 2);
   }
 
-  /** The long lag lets the primary grant while its replicas are stalled, however slow the test. */
   static SentinelDeployment startSentinel() {
-    return new SentinelDeployment(DETECTION, Deployment.WAIT);
+    return new SentinelDeployment(DETECTION);
   }
 }

@@ -50,8 +50,7 @@ class UnreachableHolderTest {
   @ValueSource(ints = {0, 1})
   void holderThatIsCutOffWithThePrimary_isReplacedAfterItsLeasesEnd(int minReplicas)
       throws Exception {
-    try (SentinelDeployment deployment =
-            new SentinelDeployment(Duration.ofSeconds(5), Duration.ofSeconds(6));
+    try (SentinelDeployment deployment = new SentinelDeployment(Duration.ofSeconds(5));
         SentinelRoute route = new SentinelRoute(deployment);
         Fleet fleet = Fleet.of(deployment, TTL, "&minReplicas=" + minReplicas)) {
       LockClient holder = fleet.connect("holder", route);

@@ -69,19 +69,19 @@ class RedisOptionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "redis://h, BEST_EFFORT",
-    "redis://h?longestTtl=0s, OFF",
-    "redis://h?minReplicas=1, OFF",
-    "redis://h?layout=redisson, OFF",
-    "redis://h?layout=redisson&longestTtl=0s, OFF",
-    "redis-sentinel://h/m, OFF",
-    "redis-cluster://h, OFF",
-    "redis://h?longestTtl=30s&minReplicas=1, GUARANTEED",
-    "redis-sentinel://h/m?longestTtl=1m&ttl=60s, GUARANTEED",
-    "redis-cluster://h?longestTtl=30s, GUARANTEED",
+    "redis://h, 30",
+    "redis://h?minReplicas=1, 30",
+    "redis-sentinel://h/m, 30",
+    "redis-cluster://h, 30",
+    "redis-sentinel://h/m?longestTtl=1m, 60",
+    "redis://h?longestTtl=0s, 0",
+    "redis://h?layout=redisson, 0",
+    "redis://h?layout=redisson&longestTtl=0s, 0",
+    "redis-plain://h, 0",
   })
-  void reclaiming_dependsOnTheAddress(String uri, RedisOptions.Reclaim expected) {
-    assertThat(parse(uri).reclaim()).isEqualTo(expected);
+  void reclaiming_isTheDefaultOfTheNativeLayout(String uri, int seconds) {
+    assertThat(parse(uri).longestTtl()).hasSeconds(seconds);
+    assertThat(parse(uri).reclaims()).isEqualTo(seconds > 0);
   }
 
   @ParameterizedTest
@@ -89,8 +89,9 @@ class RedisOptionsTest {
     "longestTtl=30s&layout=redisson, cannot be combined",
     "longestTtl=2h, longestTtl",
     "longestTtl=soon, longestTtl",
+    "local=yes, local=yes is not one of",
   })
-  void unusableLongestTtl_isRejected(String options, String message) {
+  void unusableOptionOfTheGracePeriod_isRejected(String options, String message) {
     assertThatThrownBy(() -> parse("redis://h?" + options))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);

@@ -3,7 +3,6 @@ package dev.holdfast.redis.redlock;
 import dev.holdfast.LockClient;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -25,7 +24,7 @@ final class RedlockServers implements AutoCloseable {
   }
 
   static RedlockServers start(int count) {
-    return new RedlockServers(count, () -> RedisServer.start(RedisVersion.EMBEDDED_6_2));
+    return new RedlockServers(count, () -> RedisServer.builder().firstStart().start());
   }
 
   /** Starts servers whose wall clocks can be stepped independently. */

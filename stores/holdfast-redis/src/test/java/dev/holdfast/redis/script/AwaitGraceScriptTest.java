@@ -49,16 +49,6 @@ class AwaitGraceScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void bestEffortPause_ignoresTheRoster_andLeavesTheMark() {
-    awaiting("stale", "1 host billing");
-    fixture.mark(0).pause(3_000, 3_000);
-    assertThat(await()).matches("paused \\d+");
-    fixture.pause(-1, -1);
-    assertThat(await()).isEqualTo("over");
-    assertThat(fixture.snapshot().get("{hf:0}:s")).contains("^=").doesNotContain("@=");
-  }
-
-  @Test
   void clockThatWasSetBack_doesNotProlongThePause() {
     awaiting("*", "");
     fixture.pause(3_600_000, 3_630_000).outOfMemory();

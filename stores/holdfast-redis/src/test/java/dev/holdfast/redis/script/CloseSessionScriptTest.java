@@ -17,7 +17,7 @@ class CloseSessionScriptTest extends ScriptTestBase {
 
   @Test
   void openSession_isRemoved_andASecondCloseRepliesGone() {
-    fixture.session("s").session("other").holder("r", "s");
+    fixture.sequenceCounter(7).session("s").session("other").holder("r", "s");
     fixture.redis().command("HSET", "{hf:0}:i", "s", "42 host client", "other", "1 host b");
     assertThat(close("s", "3")).isEqualTo("closed");
     assertThat(fixture.hashField("{hf:0}:s", "s")).isEqualTo("null");
@@ -47,7 +47,12 @@ class CloseSessionScriptTest extends ScriptTestBase {
 
   @Test
   void pendingRevocations_moveToTheSuccessor() {
-    fixture.session("s").session("t").session("fresh").pendingRevocations("s", "a 1 record by");
+    fixture
+        .sequenceCounter(7)
+        .session("s")
+        .session("t")
+        .session("fresh")
+        .pendingRevocations("s", "a 1 record by");
     fixture.pendingRevocations("t", "b 1 record by");
     assertThat(close("s", "3", "fresh")).isEqualTo("closed");
     assertThat(close("t", "3", "fresh")).isEqualTo("closed");

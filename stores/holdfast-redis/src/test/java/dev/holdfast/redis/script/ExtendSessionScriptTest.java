@@ -42,11 +42,22 @@ class ExtendSessionScriptTest extends ScriptTestBase {
       assertThat(Long.parseLong(storedSession.substring(0, 13)))
           .isBetween(before + 30_000, fixture.nowMillis() + 30_001);
     }
-    assertThat(fixture.snapshot().get("{hf:0}:s")).startsWith("[#=0000000000000007, s=");
+    assertThat(fixture.snapshot().get("{hf:0}:s"))
+        .matches("\\[#=0{15}7, >=\\d+ 0000030000 s, s=.*");
+  }
+
+  @Test
+  void longerTtlOfAnotherSession_isReported_whileThatLives() {
+    fixture.session("s");
+    fixture.redis().command("HSET", "{hf:0}:s", "slow", "9000000000000 0000090000 1");
+    assertThat(extend("slow", "1")).matches("extended \\d{13}");
+    assertThat(extend("s", "3")).matches("extended \\d{13}:90000");
+    fixture.expiredSession("slow");
+    assertThat(extend("s", "3")).matches("extended \\d{13}");
   }
 
   @ParameterizedTest
-  @CsvSource({"missing, 3, gone", "expired, 9, gone", "s, 2, stale"})
+  @CsvSource({"missing, 3, forgotten", "expired, 9, gone", "s, 2, stale"})
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
     fixture.session("s").expiredSession("expired");
     assertThat(callExpectingNoChange(() -> extend(session, epoch))).isEqualTo(reply);

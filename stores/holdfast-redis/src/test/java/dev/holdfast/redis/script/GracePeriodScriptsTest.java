@@ -4,8 +4,9 @@ import static dev.holdfast.redis.script.ScriptFixture.KEYS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.server.RawRedis;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** How {@code open-session} begins a grace period, and what the other scripts do during one. */
@@ -15,22 +16,81 @@ class GracePeriodScriptsTest extends ScriptTestBase {
 
   private int opened;
 
-  private String open(String[] keys, long seen, long uptimeMillis, String... further) {
-    String start = "" + (fixture.nowMillis() - uptimeMillis - 1_000);
-    List<String> arguments =
-        new ArrayList<>(
-            List.of("new" + opened++, "1", "" + seen, "30000", "1 host new", "1", start));
-    arguments.addAll(List.of(further));
-    return run(Script.OPEN_SESSION, keys, arguments.toArray(String[]::new)).split(" ", -1)[0];
+  /** A client that opens a session. By default it is new, and on an old remote server. */
+  private final class Caller {
+    long seen;
+    @Nullable Long uptimeMillis = LONG_AGO;
+    String predecessor = "";
+    long longest = 30_000;
+    String history = "b 2";
+    boolean promoted;
+    String left = "";
+    boolean local;
+    boolean subscribed;
+
+    Caller upFor(@Nullable Long millis) {
+      uptimeMillis = millis;
+      return this;
+    }
+
+    Caller local() {
+      local = true;
+      return this;
+    }
+
+    /** It had a session on another server until so long ago. */
+    Caller returningAfter(long millis) {
+      predecessor = "earlier";
+      left = "" + millis;
+      return this;
+    }
+
+    String open() {
+      Object start = uptimeMillis == null ? "" : fixture.nowMillis() - uptimeMillis - 1_000;
+      String[] arguments =
+          Stream.of(
+                  "new" + opened++,
+                  1,
+                  seen,
+                  30_000,
+                  "1 host new",
+                  1,
+                  start,
+                  predecessor,
+                  longest,
+                  history,
+                  promoted,
+                  "",
+                  left,
+                  local,
+                  KEYS.commonChannel(0),
+                  subscribed)
+              .map(String::valueOf)
+              .toArray(String[]::new);
+      return run(Script.OPEN_SESSION, KEYS.withRoster(KEYS.forOpening()), arguments)
+          .split(" ", -1)[0];
+    }
   }
 
-  private String openAsWitness(long seen, String predecessor) {
-    return open(KEYS.forOpening(), seen, 0, predecessor);
+  private String openHavingSeen(long sequence) {
+    Caller caller = new Caller().upFor(0L);
+    caller.seen = sequence;
+    return caller.open();
   }
 
   private String openOn(String history, boolean promoted, long uptimeMillis) {
-    String[] keys = KEYS.withRoster(KEYS.forOpening());
-    return open(keys, 0, uptimeMillis, "", "30000", history, "" + promoted);
+    Caller caller = new Caller().upFor(uptimeMillis);
+    caller.history = history;
+    caller.promoted = promoted;
+    return caller.open();
+  }
+
+  private void assertPauseEndsIn(long earliestMillis, long latestMillis) {
+    String[] pause = fixture.hashField(KEYS.sessions(), "@").split(" ", -1);
+    assertThat(Long.parseLong(pause[1]) - fixture.nowMillis())
+        .isBetween(earliestMillis - 900, earliestMillis + 1);
+    assertThat(Long.parseLong(pause[2]) - fixture.nowMillis())
+        .isBetween(latestMillis - 900, latestMillis + 1);
   }
 
   private void client(String session, long remainingMillis) {
@@ -53,28 +113,147 @@ class GracePeriodScriptsTest extends ScriptTestBase {
   }
 
   @Test
-  void witness_pausesOnlyIfDataWasLost_andNothingWasGranted() {
-    fixture.redis().command("SET", KEYS.layout(), "1");
-    fixture.sequenceCounter(7).session("live");
-    assertThat(openAsWitness(7, "live")).isEqualTo("opened");
-    fixture.sequenceCounter(fixture.nowMillis() * 1_000);
-    assertThat(openAsWitness(7, "lost")).isEqualTo("opened");
-    fixture.sequenceCounter(7).outOfMemory();
-    assertThat(openAsWitness(8, "live")).isEqualTo("untouched");
-    assertThat(fixture.hashField(KEYS.sessions(), "@")).matches("9{13} (\\d{13}) \\1");
+  void oldEmptyServer_doesNotPause() {
+    assertThat(new Caller().open()).isEqualTo("first");
+    assertThat(new Caller().open()).isEqualTo("opened");
+    assertThat(fixture.hashField(KEYS.sessions(), "@")).isEqualTo("null");
+  }
+
+  @Test
+  void youngRemoteServer_pausesForATtlFromItsStart() {
+    fixture.outOfMemory();
+    assertThat(new Caller().upFor(20_000L).open()).isEqualTo("untouched");
+    assertPauseEndsIn(3_000, 14_000);
+    assertThat(roster()).containsExactly("*");
+  }
+
+  @Test
+  void youngLocalServer_pausesBriefly_untilAClientThatKnewAnEarlierOneArrives() {
+    new Caller().upFor(0L).local().open();
+    assertPauseEndsIn(2_800, 2_800);
+    assertThat(roster()).isEmpty();
+
+    assertThat(new Caller().upFor(0L).local().returningAfter(500).open()).isEqualTo("untouched");
+    assertPauseEndsIn(3_000, 33_000);
+    assertThat(roster()).containsExactlyInAnyOrder("*", "new0", "earlier");
+
+    fixture.redis().command("HDEL", KEYS.sessions(), "@", "^");
+    assertThat(new Caller().upFor(0L).local().returningAfter(500).open()).isEqualTo("opened");
+  }
+
+  @Test
+  void localServerThatRestartedWithItsData_takesTheLongPauseOnlyIfItHasASession() {
+    history("a 1");
+    assertThat(new Caller().upFor(5_000L).local().open()).isEqualTo("first");
+
+    fixture.redis().command("DEL", KEYS.sessions());
+    history("a 1");
+    client("holder", 10_000);
+    new Caller().upFor(5_000L).local().open();
+    assertPauseEndsIn(3_000, 29_000);
+  }
+
+  @Test
+  void sessionFromBeforeARestartLongAgo_isNotAwaited() {
+    history("a 1");
+    client("killed", -2 * LONG_AGO);
+    assertThat(new Caller().open()).isEqualTo("first");
+  }
+
+  @Test
+  void earlierServerThatOutlastedThisOnesStart_makesThePauseCountFromTheClientsDeparture() {
+    new Caller().open();
+    new Caller().returningAfter(4_000).open();
+    assertPauseEndsIn(3_000, 29_000);
+  }
+
+  @Test
+  void longerTtl_ofAStoredSessionOrAReturningClient_prolongsThePause() {
+    history("a 1");
+    fixture.redis().command("HSET", KEYS.descriptions(), "slow", "1 host slow");
+    fixture.redis().command("HSET", KEYS.sessions(), "slow", fixture.nowMillis() + " 0000060000 1");
+    openOn("b 2", true, LONG_AGO);
+    assertPauseEndsIn(3_000, 63_000);
+
+    Caller caller = new Caller();
+    caller.promoted = true;
+    caller.longest = 90_000;
+    caller.open();
+    assertPauseEndsIn(3_000, 63_000);
+    caller.returningAfter(0).open();
+    assertPauseEndsIn(3_000, 93_000);
+  }
+
+  @Test
+  void subscriberWithoutData_showsAFlush_andIsTold() {
+    try (RawRedis subscriber = fixture.subscribe("db0")) {
+      Caller caller = new Caller().local();
+      caller.promoted = true;
+      assertThat(caller.open()).isEqualTo("untouched");
+      assertThat(nextMessage(subscriber)).isEqualTo("flushed");
+    }
+    assertPauseEndsIn(3_000, 33_000);
+    assertThat(roster()).isEmpty();
+  }
+
+  @Test
+  void onlyClientOfAFlushedLocalServer_awaitsOnlyItself() {
+    try (RawRedis _ = fixture.subscribe("db0")) {
+      Caller caller = new Caller().local();
+      caller.subscribed = true;
+      caller.predecessor = "earlier";
+      caller.open();
+    }
+    assertPauseEndsIn(0, 33_000);
+    assertThat(roster()).containsExactly("earlier");
+  }
+
+  @Test
+  void remoteServerOfUnknownAge_takesTheLongPauseOnlyIfItIsEmpty() {
+    new Caller().upFor(null).open();
+    assertThat(roster()).containsExactly("*");
+
+    fixture.redis().command("DEL", "{hf:0}:g", KEYS.sessions());
+    new Caller().upFor(null).open();
+    assertThat(roster()).isEmpty();
+  }
+
+  @Test
+  void serverThatHidesItsIds_isNewOnlyIfItLacksTheSessionOfAReturningClient() {
+    Caller caller = new Caller().upFor(null).local();
+    caller.history = " ";
+    caller.open();
+    assertPauseEndsIn(3_000, 3_000);
+    fixture.redis().command("HDEL", KEYS.sessions(), "@", "^");
+
+    caller.returningAfter(0).predecessor = "new0";
+    assertThat(caller.open()).isEqualTo("opened");
+    caller.predecessor = "lost";
+    caller.open();
+    assertPauseEndsIn(3_000, 33_000);
+    assertThat(roster()).contains("*");
+  }
+
+  @Test
+  void missingSession_isForgottenOnlyWithoutDataOrWhileLeasesCanBeReclaimed() {
+    assertThat(request("r", "all")).isEqualTo("forgotten");
+    new Caller().open();
+    assertThat(request("r", "all")).isEqualTo("gone");
+    new Caller().returningAfter(0).open();
+    assertThat(request("r", "all")).isEqualTo("forgotten");
   }
 
   @Test
   void mark_followsTheCounter_untilALockIsGranted() {
-    openAsWitness(0, "");
+    openHavingSeen(0);
     long ahead = (fixture.nowMillis() + LONG_AGO) * 1_000;
-    assertThat(openAsWitness(ahead, "")).isEqualTo("untouched");
+    assertThat(openHavingSeen(ahead)).isEqualTo("untouched");
     run(Script.RAISE_SEQUENCE, KEYS.forSession(), "" + (ahead + 5));
     String[] latch = {KEYS.sessions(), "{hf:0}:d:n", "{hf:0}:dc:n", "{hf:0}:dw:n"};
     assertThat(run(Script.SET_LATCH, latch, "new0", "1", "r", "0", "1")).startsWith("applied");
-    assertThat(openAsWitness(0, "")).isEqualTo("untouched");
+    assertThat(openHavingSeen(0)).isEqualTo("untouched");
     fixture.sequenceCounter(ahead + 7);
-    assertThat(openAsWitness(0, "")).isEqualTo("paused");
+    assertThat(openHavingSeen(0)).isEqualTo("paused");
     assertThat(fixture.hashField(KEYS.sessions(), "^")).isEqualTo("null");
   }
 
@@ -128,20 +307,22 @@ class GracePeriodScriptsTest extends ScriptTestBase {
   }
 
   @Test
-  void enablingTheOption_awaitsNobody_andANewReplicationIdAloneIsNoCrash() {
+  void upgrade_awaitsNobody_andANewReplicationIdAloneIsNoCrash() {
     client("live", 20_000);
     openOn("a 1", false, LONG_AGO);
     assertThat(roster()).isEmpty();
     fixture.redis().command("HDEL", KEYS.sessions(), "@", "^");
     assertThat(openOn("a 2", false, LONG_AGO)).isEqualTo("opened");
-    assertThat(openOn("a 3", true, LONG_AGO)).isEqualTo("marked");
+    assertThat(openOn("a 3", true, LONG_AGO)).isEqualTo("untouched");
   }
 
   @Test
   void clientWhoseSessionWasNotReplicated_isAwaitedOnceItArrives() {
     history("a 1");
-    open(KEYS.withRoster(KEYS.forOpening()), 0, LONG_AGO, "unknown", "30000", "b 2", "true");
-    assertThat(roster()).containsExactly("unknown");
+    Caller caller = new Caller().returningAfter(0);
+    caller.promoted = true;
+    caller.open();
+    assertThat(roster()).containsExactly("earlier");
   }
 
   @Test
@@ -191,7 +372,7 @@ class GracePeriodScriptsTest extends ScriptTestBase {
   }
 
   @Test
-  void guaranteedPause_lastsFromThreeSecondsToThreeMoreThanLongestTtl() {
+  void pause_lastsFromThreeSecondsToThreeMoreThanLongestTtl() {
     long before = fixture.nowMillis();
     openOn("a 1", false, 0);
     String[] pause = fixture.hashField(KEYS.sessions(), "@").split(" ", -1);

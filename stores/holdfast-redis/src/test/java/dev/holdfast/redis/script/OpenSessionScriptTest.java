@@ -89,7 +89,7 @@ class OpenSessionScriptTest extends ScriptTestBase {
       fixture.redis().command("HDEL", "{hf:0}:i", "s" + i);
     }
     assertThat(fixture.snapshot().get("{hf:0}:i")).isEqualTo("[live=1 host a]");
-    assertThat(fixture.snapshot().get("{hf:0}:s")).matches("\\[#=0{15}1, live=[0-9 ]+]");
+    assertThat(fixture.snapshot().get("{hf:0}:s")).matches("\\[#=0{15}1, >=[^,]+, live=[0-9 ]+]");
   }
 
   @Test
@@ -98,6 +98,6 @@ class OpenSessionScriptTest extends ScriptTestBase {
       fixture.expiredSession("expired-" + i);
     }
     open("s", "0");
-    assertThat((Long) fixture.redis().command("HLEN", "{hf:0}:s")).isEqualTo(81);
+    assertThat((Long) fixture.redis().command("HLEN", "{hf:0}:s")).isEqualTo(82);
   }
 }

@@ -84,7 +84,7 @@ class RebaseLockScriptTest extends ScriptTestBase {
   }
 
   @ParameterizedTest
-  @CsvSource({"absent, 3, gone", "expired, 3, gone", "fresh, 2, stale"})
+  @CsvSource({"absent, 3, forgotten", "expired, 3, gone", "fresh, 2, stale"})
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
     fixture.session("fresh").expiredSession("expired").holder("r", "old").waiter("r1", "old");
     assertUnchanged(reply, session, epoch, "r");

@@ -129,23 +129,11 @@ class ReclaimLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void permits_needTheirCount_andExceedItOnlyInAGuaranteedPause() {
+  void permits_needTheirCount_butMayExceedIt() {
     fixture.semaphore();
     assertRefused("2", 6);
     fixture.permits(3).sharedHolder("r0", "old", 2);
-    assertRefused("2", 6);
-    fixture.pause(3_000, 3_000);
-    assertRefused("2", 6);
-    fixture.pause(3_000, 33_000);
     assertThat(reclaim("2", 6)).isEqualTo("stored");
-    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("4");
-  }
-
-  @Test
-  void permitsOfDeadSessions_doNotCount() {
-    fixture.semaphore().permits(3).expiredSession("dead").sharedHolder("r0", "dead", 2);
-    assertThat(reclaim("2", 6)).isEqualTo("stored");
-    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r0", 2, "r", 2));
     assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("4");
   }
 

@@ -29,7 +29,7 @@ class ReleaseLockScriptTest extends ScriptTestBase {
 
   @ParameterizedTest
   @CsvSource({
-    "missing, 3, gone, r missing",
+    "missing, 3, forgotten, r missing",
     "s, 2, stale, r s",
     "s, 4, released free, none",
     "expired, 3, released free, none"

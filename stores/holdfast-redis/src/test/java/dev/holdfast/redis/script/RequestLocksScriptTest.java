@@ -136,7 +136,7 @@ class RequestLocksScriptTest extends ScriptTestBase {
     fixture.expiredSession("old").session("s");
     Map<String, String> before = fixture.snapshot();
     assertThat(request("old", "3", "all", "0")).isEqualTo("gone");
-    assertThat(request("unknown", "3", "all", "0")).isEqualTo("gone");
+    assertThat(request("unknown", "3", "all", "0")).isEqualTo("forgotten");
     assertThat(request("s", "2", "all", "0")).isEqualTo("stale");
     assertThat(fixture.snapshot()).isEqualTo(before);
   }

@@ -187,7 +187,6 @@ class ScriptHeaderTest {
             script != Script.INSPECT_LOCK
                 && script != Script.INSPECT_HEAD
                 && script != Script.READ_ACTIVITY
-                && script != Script.LIST_SESSIONS
                 && script != Script.SAMPLE_SWEEP_CANDIDATES
                 && script != Script.BATCH_CHECKS
                 && script != Script.BATCH_EXTENSIONS

@@ -26,7 +26,7 @@ class ServerCheckTest {
       """;
 
   private static List<String> check(String info) {
-    RedisOptions options = RedisOptions.of(StoreAddress.parse("redis://127.0.0.1?longestTtl=30s"));
+    RedisOptions options = RedisOptions.of(StoreAddress.parse("redis://127.0.0.1"));
     return new ServerCheck(options, new RedisErrors(options))
         .check(ServerInfo.parse(info), /* singleSocket= */ true);
   }
@@ -39,9 +39,15 @@ class ServerCheckTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"run_id", "master_replid", "uptime_in_seconds", "server_time_usec"})
-  void longestTtl_refusesAServerThatCanHideACrash(String field) {
-    assertThatThrownBy(() -> check(PRIMARY.replace(field, "hidden")))
+  void serverThatHidesAField_isAccepted(String field) {
+    assertThat(check(PRIMARY.replace(field, "hidden"))).isEmpty();
+  }
+
+  @Test
+  void evictingPolicy_isRefused_andAnUnknownOneOnlyWarns() {
+    assertThatThrownBy(() -> check(PRIMARY.replace("noeviction", "allkeys-lru")))
         .isInstanceOf(StoreRefusedException.class)
-        .hasMessageContaining("longestTtl needs");
+        .hasMessageContainingAll("allkeys-lru", "eviction=ignore");
+    assertThat(check(PRIMARY.replace("maxmemory_policy", "hidden"))).hasSize(1);
   }
 }

@@ -81,10 +81,16 @@ class ServerInfoTest {
     assertThat(ServerInfo.parse("role:master\r\n").replica()).isFalse();
   }
 
-  @ParameterizedTest
-  @CsvSource({"6.2.0, true", "6.2.6, true", "6.2.7, false", "6.2.11, false", "7.0.0, false"})
-  void scriptsIgnoreMinReplicas_before627(String version, boolean ignored) {
-    assertThat(ServerInfo.parse("redis_version:" + version).scriptsIgnoreMinReplicas())
-        .isEqualTo(ignored);
+  @Test
+  void replicasAt_countsThoseThatAreOnlineAndHaveAcknowledged() {
+    ServerInfo info =
+        ServerInfo.parse(
+            """
+            slave0:ip=10.0.0.2,port=6379,state=online,offset=100,lag=0
+            slave1:ip=10.0.0.3,port=6379,state=online,offset=99,lag=0
+            slave2:ip=10.0.0.4,port=6379,state=wait_bgsave,offset=100,lag=0
+            master_repl_offset:100
+            """);
+    assertThat(info.replicasAt(info.replicationOffset())).isEqualTo(1);
   }
 }

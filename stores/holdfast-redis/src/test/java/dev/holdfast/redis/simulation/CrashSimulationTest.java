@@ -39,7 +39,11 @@ class CrashSimulationTest {
 
   private static final Long REPLAY_SEED = Long.getLong("seed");
   private static final Duration LONGEST_TTL = Duration.ofSeconds(15);
+
+  /** The default's rules with half its times, so that more crashes fit into a run. */
   private static final String WITH_OPTION = "longestTtl=" + LONGEST_TTL.toSeconds() + "s";
+
+  private static final String NO_PAUSE = "longestTtl=0s";
 
   /** The shortest {@code repl-backlog-ttl} that the doctor accepts. The default is an hour. */
   private static final Duration BACKLOG_TTL = LONGEST_TTL;
@@ -120,14 +124,6 @@ class CrashSimulationTest {
   }
 
   @Test
-  @Tag("full")
-  void withoutTheOption_withClientsOfTheRelease_neverReclaimsALockThatWasGrantedAgain() {
-    assertKept(
-        new Scenario("", Network.FAULTY, RESTARTS).withClientsOf(Release.last()),
-        Set.of(Rule.NO_RECLAIM_AFTER_RIVAL));
-  }
-
-  @Test
   void longestTtl_reliableNetwork_alsoKeepsEveryLock() {
     assertKept(
         new Scenario(WITH_OPTION, Network.RELIABLE, MIXED),
@@ -141,8 +137,8 @@ class CrashSimulationTest {
   }
 
   @Test
-  void withoutTheOption_theSameSeedsOverlap() {
-    Scenario scenario = new Scenario("", Network.FAULTY, MIXED);
+  void withoutThePause_theSameSeedsOverlap() {
+    Scenario scenario = new Scenario(NO_PAUSE, Network.FAULTY, MIXED);
     Set<Rule> expected = Set.of(Rule.EXCLUSION, Rule.CAPACITY);
     Set<Rule> violated = EnumSet.noneOf(Rule.class);
     for (long seed = 1; seed <= SEARCHED_SEEDS && !violated.containsAll(expected); seed++) {
@@ -152,8 +148,23 @@ class CrashSimulationTest {
   }
 
   @Test
-  void withoutTheOption_restarts_neverReclaimALockThatWasGrantedAgain() {
-    assertKept(new Scenario("", Network.FAULTY, RESTARTS), Set.of(Rule.NO_RECLAIM_AFTER_RIVAL));
+  void defaultAddress_faultyNetwork_allowsNoOverlap() {
+    assertKept(new Scenario("", Network.FAULTY, MIXED), SAFETY);
+  }
+
+  @Test
+  void defaultAddress_flushes_keepEveryLock() {
+    assertKept(
+        new Scenario("", Network.RELIABLE, List.of(Kind.FLUSH)),
+        // Permits are lost with their count, and the short pause does not outlast them.
+        EnumSet.complementOf(EnumSet.of(Rule.PERMITS_KEPT, Rule.REMAINING_TIME)));
+  }
+
+  @Test
+  void localServer_restarts_keepEveryLock() {
+    assertKept(
+        new Scenario(WITH_OPTION + "&local=true", Network.RELIABLE, RESTARTS),
+        EnumSet.complementOf(EnumSet.of(Rule.PERMITS_KEPT)));
   }
 
   @Test
@@ -241,7 +252,7 @@ class CrashSimulationTest {
     sim.repeat(period, Duration.ofSeconds(25), crashes::save);
     sim.repeat(period, Duration.ofSeconds(25), crashes::replicate);
     sim.repeat(period, Duration.ofMinutes(3), () -> crashes.changeReplicationId(BACKLOG_TTL));
-    if (scenario.options().equals(WITH_OPTION)) {
+    if (!scenario.options().equals(NO_PAUSE)) {
       sim.repeat(
           period, Duration.ofSeconds(10), () -> checkAsAnotherShardWould(sim.clients.get(0)));
     }

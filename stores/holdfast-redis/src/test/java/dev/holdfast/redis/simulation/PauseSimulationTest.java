@@ -100,7 +100,7 @@ class PauseSimulationTest {
 
   @Test
   void restartedReplicaThatHasCaughtUp_pausesBriefly() {
-    List<Lease> leases = startAndHold("longestTtl=30s", ofSeconds(30), 5);
+    List<Lease> leases = startAndHold("", ofSeconds(30), 5);
     replaceServer(server.copyData(), new Lineage(server.replicationId(), true));
     // The first client decides.
     route(rival).refuseConnections(Duration.ofMillis(200));
@@ -113,9 +113,9 @@ class PauseSimulationTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void youngServerWithAStaleSnapshot_awaitsAHolderThatItLacks(boolean followed) {
-    var _ = startAndHold("longestTtl=30s", ofSeconds(30), 0);
+    var _ = startAndHold("", ofSeconds(30), 0);
     String snapshot = server.copyData();
-    Client absent = sim.connect("redis", "longestTtl=30s", ofSeconds(30));
+    Client absent = sim.connect("redis", "", ofSeconds(30));
     Lease lease = result(absent.locks().lock("free").acquireAsync(LIMIT));
     replaceServer(snapshot, new Lineage(followed ? "unseen" : server.replicationId(), followed));
     route(absent).refuseConnections(ofSeconds(34));
@@ -128,7 +128,7 @@ class PauseSimulationTest {
   @ParameterizedTest
   @CsvSource({"20, 33", "40, 3"})
   void abandonedPause_carriesOverOnlyUntilItsEnd(int laterSeconds, int pauseSeconds) {
-    start("longestTtl=30s", ofSeconds(30));
+    start("", ofSeconds(30));
     restartEmpty();
     CrashSimulationTest.checkAsAnotherShardWould(holder);
     sim.time.advance(ofSeconds(2));
@@ -144,19 +144,45 @@ class PauseSimulationTest {
   }
 
   @Test
-  void fewLocks_doNotProlongThePause() {
-    List<Lease> leases = startAndHold("", ofSeconds(30), 5);
+  void emptyRestart_pausesForTheLongestTtlThatAClientHasSeen() {
+    var _ = startAndHold("", ofSeconds(30), 0);
+    Client absent = sim.connect("redis", "", ofSeconds(90));
+    Lease lease = result(absent.locks().lock("free").acquireAsync(LIMIT));
+    sim.time.advance(ofSeconds(11));
+    restartEmpty();
+    route(absent).refuseConnections(LIMIT);
+
+    assertThat(untilRivalAcquires()).isBetween(ofSeconds(92), ofSeconds(95));
+    assertThat(lease.isHeld()).isFalse();
+  }
+
+  @Test
+  void longerTtlOfAClosedSession_doesNotProlongALaterPause() {
+    var _ = startAndHold("", ofSeconds(30), 0);
+    SimulatedSession other = sim.openSession("redis", "", ofSeconds(90));
+    sim.time.advance(ofSeconds(11));
+    var unused = other.session.close();
+    sim.time.advance(ofSeconds(11));
     restartEmpty();
 
+    assertThat(untilRivalAcquires()).isBetween(ofSeconds(32), ofSeconds(35));
+  }
+
+  @Test
+  void flush_pausesBriefly_andTellsAnIdleHolder() {
+    List<Lease> leases = startAndHold("", ofSeconds(30), 5);
+    server.flush();
+
     assertThat(untilRivalAcquires()).isBetween(ofSeconds(3), Duration.ofMillis(3_400));
+    sim.time.advance(LIMIT);
     assertThat(leases).allMatch(Lease::isHeld);
   }
 
   @Test
-  void holderOnASlowLink_prolongsThePause_andKeepsEveryLock() {
+  void holderOnASlowLink_prolongsThePauseAfterAFlush_andKeepsEveryLock() {
     List<Lease> leases = startAndHold("", ofSeconds(30), 1_000);
     route(holder).bytesPerSecond = 60_000;
-    restartEmpty();
+    server.flush();
 
     assertThat(untilRivalAcquires()).isBetween(ofSeconds(6), ofSeconds(15));
     assertThat(isHolderAttached()).isTrue();
@@ -164,23 +190,8 @@ class PauseSimulationTest {
   }
 
   @Test
-  void holderThatIsTooSlow_prolongsItOnlyToTheBound_andLearnsOfLossesWhileItRecovers() {
-    List<Lease> leases = startAndHold("timeout=20s", ofMinutes(5), 2_000);
-    route(holder).bytesPerSecond = 20_000;
-    restartEmpty();
-
-    assertThat(untilRivalAcquires()).isBetween(ofSeconds(28), ofSeconds(30));
-    sim.time.advance(ofSeconds(10));
-    assertThat(isHolderAttached()).isFalse();
-    assertThat(leases).anyMatch(lease -> lease.lossReason().isPresent());
-
-    runUntil(this::isHolderAttached);
-    assertThat(leases).anyMatch(Lease::isHeld);
-  }
-
-  @Test
   void extendedLease_survivesASecondCrash_andStillExcludesTheRival() {
-    var unusedLeases = startAndHold("longestTtl=30s", ofSeconds(30), 0);
+    var unusedLeases = startAndHold("", ofSeconds(30), 0);
     Lease lease = result(holder.locks().lock("n").leaseTime(ofSeconds(10)).acquireAsync(LIMIT));
     var _ = LeaseExtension.start(Holding.of(holder, lease).lease(), ofSeconds(90));
     sim.time.advance(ofSeconds(1));

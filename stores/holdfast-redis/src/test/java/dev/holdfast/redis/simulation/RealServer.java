@@ -65,7 +65,13 @@ final class RealServer extends SimulatedServer {
   /** Reports one connected replica, which is only simulated; see {@link Route#replicaLag}. */
   @Override
   String info() {
-    return "run_id:real\nmaster_replid:data\nslave0:ip=127.0.0.1,port=1,state=online,lag=0";
+    return """
+    run_id:real
+    master_replid:data
+    uptime_in_seconds:3600
+    server_time_usec:1700000000000000
+    slave0:ip=127.0.0.1,port=1,state=online,lag=0
+    """;
   }
 
   @Override

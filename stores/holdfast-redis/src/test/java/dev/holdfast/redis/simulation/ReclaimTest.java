@@ -4,11 +4,9 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
-import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.queue.LeaseExtension;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.redis.simulation.RedisProcess.Lineage;
@@ -16,7 +14,6 @@ import dev.holdfast.redis.simulation.RedisSimulation.Client;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** After a data loss, a holder reclaims its lease or loses it before a rival gets the lock (S1). */
 class ReclaimTest extends NativeScenario {
 
-  private static final String GUARANTEED = "longestTtl=30s";
   private static final String RECLAIM = "reclaim-lock";
   private static final Duration WAIT = ofMinutes(2);
 
@@ -77,8 +73,8 @@ class ReclaimTest extends NativeScenario {
 
   @ParameterizedTest
   @EnumSource
-  void longestTtl_lateHolder_keepsItsLease(Crash crash) {
-    Lease lease = acquire(start(GUARANTEED));
+  void lateHolder_keepsItsLease(Crash crash) {
+    Lease lease = acquire(start(""));
     inject(crash);
     route.refuseConnections(ofSeconds(10));
     assertKept(lease);
@@ -86,8 +82,8 @@ class ReclaimTest extends NativeScenario {
 
   @ParameterizedTest
   @EnumSource
-  void longestTtl_absentHolder_losesItsLeaseFirst(Crash crash) {
-    Lease lease = acquire(start(GUARANTEED));
+  void absentHolder_losesItsLeaseFirst(Crash crash) {
+    Lease lease = acquire(start(""));
     inject(crash);
     route.refuseConnections(ofSeconds(40));
     assertEndsBeforeTheNextGrant(lease);
@@ -95,9 +91,9 @@ class ReclaimTest extends NativeScenario {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void longestTtl_youngServer_awaitsAHolderThatItsSnapshotLacks(boolean followed) {
-    start(GUARANTEED);
-    Client unknown = sim.connect("redis", GUARANTEED, TTL);
+  void youngServer_awaitsAHolderThatItsSnapshotLacks(boolean followed) {
+    start("");
+    Client unknown = sim.connect("redis", "", TTL);
     Lease lease = acquire(unknown.locks().lock("n"));
     replaceServer(
         replica, ofSeconds(2), new Lineage(followed ? "unseen" : server.replicationId(), followed));
@@ -107,8 +103,8 @@ class ReclaimTest extends NativeScenario {
 
   @ParameterizedTest
   @ValueSource(strings = {MOVE, RECLAIM})
-  void longestTtl_pauseOutlastsAFailingRecovery(String script) {
-    Lease lease = acquire(start(GUARANTEED));
+  void pauseOutlastsAFailingRecovery(String script) {
+    Lease lease = acquire(start(""));
     route.intercept(script, Route.Interceptor.REJECT);
     sim.schedule(ofSeconds(5), route::heal);
     failOver(replica);
@@ -116,8 +112,8 @@ class ReclaimTest extends NativeScenario {
   }
 
   @Test
-  void longestTtl_secondFailoverToTheSameOldData_keepsTheLease() {
-    Lease lease = acquire(start(GUARANTEED));
+  void secondFailoverToTheSameOldData_keepsTheLease() {
+    Lease lease = acquire(start(""));
     replica = server.copyData();
     failOver(replica);
     sim.time.advance(ofSeconds(1));
@@ -126,8 +122,8 @@ class ReclaimTest extends NativeScenario {
   }
 
   @Test
-  void longestTtl_secondFailoverDuringThePause_stillLetsALateHolderReclaim() {
-    Lease lease = acquire(start(GUARANTEED));
+  void secondFailoverDuringThePause_stillLetsALateHolderReclaim() {
+    Lease lease = acquire(start(""));
     failOver(replica);
     route.refuseConnections(ofSeconds(2));
     sim.time.advance(ofSeconds(1));
@@ -139,8 +135,8 @@ class ReclaimTest extends NativeScenario {
   /** The old primary may run for 3 s more, and would grant the lock when the session expires. */
   @ParameterizedTest
   @CsvSource({"26500, 1", "26700, 0"})
-  void longestTtl_sessionIsRecoveredOnlyIfItOutlastsTheOldPrimary(int ageMillis, int recoveries) {
-    SimulatedSession client = open(GUARANTEED);
+  void sessionIsRecoveredOnlyIfItOutlastsTheOldPrimary(int ageMillis, int recoveries) {
+    SimulatedSession client = open("");
     sim.time.advance(ofSeconds(5));
     client.route(0).delayNextReply(RENEW, ofSeconds(1));
     client.renew();
@@ -152,8 +148,8 @@ class ReclaimTest extends NativeScenario {
   }
 
   @Test
-  void longestTtl_leaseTimeThatTheOldPrimaryMayOutlast_cannotBeExtended() {
-    Lease lease = acquire(start(GUARANTEED).leaseTime(ofSeconds(3)));
+  void leaseTimeThatTheOldPrimaryMayOutlast_cannotBeExtended() {
+    Lease lease = acquire(start("").leaseTime(ofSeconds(3)));
     failOver(replica);
     sim.time.advance(ofSeconds(1));
     assertThat(lease.isHeld()).isTrue();
@@ -163,7 +159,7 @@ class ReclaimTest extends NativeScenario {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", GUARANTEED})
+  @ValueSource(strings = {"", ""})
   void extensionThatTheReplicaLacks_isStoredAgain(String options) {
     Lease lease = acquire(start(options).leaseTime(ofSeconds(10)));
     replica = server.copyData();
@@ -184,8 +180,8 @@ class ReclaimTest extends NativeScenario {
   }
 
   @Test
-  void longestTtl_readersReclaimTogether_andExcludeAWriter() {
-    start(GUARANTEED);
+  void readersReclaimTogether_andExcludeAWriter() {
+    start("");
     Lease first = acquire(holder.locks().readWriteLock("n").readLock());
     Lease second = acquire(rival.locks().readWriteLock("n").readLock());
     failOver(replica);
@@ -195,9 +191,9 @@ class ReclaimTest extends NativeScenario {
   }
 
   @Test
-  void longestTtl_reclaimsExactlyThePermitsThatAreStillHeld() {
-    start(GUARANTEED);
-    SimulatedSession operator = open(GUARANTEED);
+  void reclaimsExactlyThePermitsThatAreStillHeld() {
+    start("");
+    SimulatedSession operator = open("");
     ResourceId semaphore = new ResourceId(ResourceKind.SEMAPHORE, "s");
     operator.get(
         operator.session.changePermits(
@@ -214,21 +210,22 @@ class ReclaimTest extends NativeScenario {
   }
 
   @Test
-  void longestTtl_reclaimedLeaseTime_lastsAsLongAsTheLease() {
-    Lease lease = acquire(start(GUARANTEED).leaseTime(ofSeconds(20)));
+  void reclaimedLeaseTime_lastsAsLongAsTheLease() {
+    Lease lease = acquire(start("").leaseTime(ofSeconds(20)));
     failOver(replica);
     assertEndsBeforeTheNextGrant(lease);
   }
 
   @Test
   void endOfAPause_doesNotProlongTheSession() {
+    restartEmpty();
     long openedNanos = sim.time.nanos();
-    assertThat(open(GUARANTEED).awaitAttached().sentNanos() - openedNanos).isNotPositive();
+    assertThat(open("").awaitAttached().sentNanos() - openedNanos).isNotPositive();
   }
 
   @Test
-  void longestTtl_pausesForThreeSeconds_evenIfEveryHolderIsBack() {
-    start(GUARANTEED);
+  void pausesForThreeSeconds_evenIfEveryHolderIsBack() {
+    start("");
     failOver(replica);
     var next = rivalWaits();
     sim.time.advance(ofSeconds(3));
@@ -238,30 +235,28 @@ class ReclaimTest extends NativeScenario {
   }
 
   @Test
-  void longestTtl_formerPrimaryThatIsPromotedAgain_countsAsACrash() {
-    Lease lease = acquire(start(GUARANTEED));
+  void formerPrimaryThatIsPromotedAgain_countsAsACrash() {
+    Lease lease = acquire(start(""));
     sim.clients.forEach(it -> it.routes().get(0).rewriteInfo = info -> info + "\nrun_id:run0");
     failOver(replica);
     assertKept(lease);
   }
 
   @Test
-  void longestTtl_refusesALongerSession() {
-    SimulatedSession client = open(GUARANTEED);
-    var opening = client.store.openSession(0, TTL.plusMillis(1), new SessionLog());
-    assertThatThrownBy(() -> client.get(opening)).isInstanceOf(StoreRefusedException.class);
+  void holderWithALongerTtl_isAwaitedForThat() {
+    start("");
+    Client slow = sim.connect("redis", "", TTL.multipliedBy(2));
+    Lease lease = acquire(slow.locks().lock("n"));
+    failOver(server.copyData());
+    slow.routes().get(0).refuseConnections(TTL.multipliedBy(3));
+    var unrelated = rival.locks().lock("free").acquireAsync(TTL.multipliedBy(3));
+    sim.time.advance(TTL.plusSeconds(5));
+    assertThat(unrelated).isNotDone();
+    assertEndsBeforeTheNextGrant(lease);
   }
 
   @Test
-  void byDefault_holderThatReturnsSoonAfterARestart_keepsItsLease() {
-    Lease lease = acquire(start(""));
-    restartEmpty();
-    route.refuseConnections(ofSeconds(1));
-    assertKept(lease);
-  }
-
-  @Test
-  void byDefault_pauseContinuesWhileAHolderIsRecovering() {
+  void pauseContinuesWhileAHolderIsRecovering() {
     Lease lease = acquire(start(""));
     route.intercept(RECLAIM, Route.Interceptor.REJECT);
     sim.schedule(ofSeconds(4), route::heal);
@@ -269,52 +264,9 @@ class ReclaimTest extends NativeScenario {
     assertKept(lease);
   }
 
-  /** Only after a restart can the holder rule out that another server granted the lock. */
-  @Test
-  void byDefault_leaseIsNotReclaimedAfterAFailover() {
-    Lease lease = acquire(start(""));
-    inject(Crash.WIPED_REPLICA);
-    sim.time.advance(ofSeconds(1));
-    assertThat(lease.isHeld()).isFalse();
-  }
-
-  @Test
-  void byDefault_leaseIsNotReclaimedAfterARivalHeldTheLock() {
-    Lease lease = acquire(start(""));
-    restartEmpty();
-    route.refuseConnections(ofSeconds(8));
-    result(RedisSimulation.release(result(rivalWaits())));
-    sim.time.advance(ofSeconds(8));
-    assertThat(lease.isHeld()).isFalse();
-  }
-
-  @Test
-  void byDefault_leaseIsNotReclaimedAcrossAnUnfinishedRecovery() {
-    Lease lease = loseToARivalBetweenTwoRestarts();
-    sim.time.advance(ofSeconds(2));
-    assertThat(lease.isHeld()).isFalse();
-  }
-
-  @Test
-  void byDefault_releaseAcrossAnUnfinishedRecovery_isNotReportedAsIntact() {
-    Lease lease = loseToARivalBetweenTwoRestarts();
-    assertThat(result(RedisSimulation.release(lease)))
-        .isEqualTo(ReleaseOutcome.UNKNOWN_AFTER_SERVER_CHANGE);
-  }
-
-  private Lease loseToARivalBetweenTwoRestarts() {
-    Lease lease = acquire(start(""));
-    route.intercept("open-session", Route.Interceptor.REJECT);
-    restartEmpty();
-    result(RedisSimulation.release(result(rivalWaits())));
-    route.heal();
-    restartEmpty();
-    return lease;
-  }
-
   @Test
   void reclaimThatTheServerRefuses_losesTheLease() {
-    Lease lease = acquire(start(GUARANTEED));
+    Lease lease = acquire(start(""));
     route.intercept(RECLAIM, reclaim -> "not-holding");
     failOver(replica);
     sim.time.advance(ofMillis(200));

@@ -80,7 +80,11 @@ final class RedisProcess extends SimulatedServer {
   @Override
   Object evaluateAsReleased(
       ReleasedScripts released, Script script, List<String> keys, List<String> arguments) {
-    return run(script, released.textOf(script), keys, arguments);
+    Object reply = run(script, released.textOf(script), keys, arguments);
+    // Only that release's client understands its report of who has the option.
+    return reply instanceof String text
+        ? text.replaceFirst("^mixed ", "extended ").replaceFirst(" mixed$", "")
+        : reply;
   }
 
   private Object run(Script script, String text, List<String> keys, List<String> arguments) {
@@ -125,6 +129,10 @@ final class RedisProcess extends SimulatedServer {
 
   String replicationId() {
     return "data" + number + "x" + replicationIds;
+  }
+
+  void flush() {
+    redis.restore(database(), VirtualRedis.NO_DATA);
   }
 
   String copyData() {

@@ -29,7 +29,9 @@ final class ServerCrashes {
     /** The primary restarts empty, is copied by an old replica, and dies before a client comes. */
     WIPED_REPLICA,
     /** Like that, but both have restarted, the primary from its last snapshot. */
-    COPY_OF_A_SNAPSHOT
+    COPY_OF_A_SNAPSHOT,
+    /** The primary deletes its data, and keeps its connections. */
+    FLUSH
   }
 
   /** The stream of a primary that no client has reached. */
@@ -77,6 +79,10 @@ final class ServerCrashes {
       case EMPTY_RESTART -> {
         savedData = VirtualRedis.NO_DATA;
         restart("restarts empty", Duration.ZERO, Lineage.NONE);
+      }
+      case FLUSH -> {
+        sim.log(primary + " is flushed");
+        primary.flush();
       }
       case RESTART_FROM_COPY -> {
         if (sim.withProbability(0.15)) {

@@ -46,7 +46,7 @@ class SessionFailuresTest extends NativeScenario {
 
   @BeforeEach
   void openSession() {
-    holder = open("");
+    holder = open("longestTtl=0s");
     route = holder.route(0);
   }
 
@@ -100,7 +100,7 @@ class SessionFailuresTest extends NativeScenario {
   void expiredSession_isReportedByAnyCall(Function<SimulatedSession, ?> call, Object answer) {
     holder.acquire();
     sim.time.advance(TTL.plusMillis(1));
-    open("").acquire();
+    open("longestTtl=0s").acquire();
     assertThat(call.apply(holder)).as("the server's answer").isEqualTo(answer);
     assertThat(holder.log.events()).containsExactly(new Event.Gone());
     assertThat(call.apply(holder)).as("the client's own answer").isEqualTo(answer);
@@ -114,7 +114,7 @@ class SessionFailuresTest extends NativeScenario {
     holder.log.setKnown(
         new Known(kept.id(), kept.resource(), true), new Known(holder.id, LOCK, true));
     sim.time.advance(ofSeconds(2));
-    open("").acquire();
+    open("longestTtl=0s").acquire();
     holder.renew();
     assertThat(holder.log.events()).containsExactly(new Event.Missing(Set.of(holder.id)));
   }
@@ -123,7 +123,7 @@ class SessionFailuresTest extends NativeScenario {
   void failedRelease_doesNotHideALossFromItsRepetition() {
     holder.acquire(ofSeconds(1));
     sim.time.advance(ofSeconds(2));
-    open("").acquire();
+    open("longestTtl=0s").acquire();
     route.interceptOnce(RELEASE, Route.Interceptor.REJECT);
     assertThatThrownBy(holder::release).isInstanceOf(HoldfastException.class);
     assertThat(holder.release()).isEqualTo(Outcome.NOT_HOLDING);
@@ -172,7 +172,7 @@ class SessionFailuresTest extends NativeScenario {
     route.intercept(script, Route.Interceptor.REJECT);
     failOver(server.copyData());
     assertAttachesOnlyOnceHealed();
-    assertThat(open("").tryAcquire()).isFalse();
+    assertThat(open("longestTtl=0s").tryAcquire()).isFalse();
     assertThat(holder.release()).isEqualTo(Outcome.RELEASED);
   }
 
@@ -223,15 +223,15 @@ class SessionFailuresTest extends NativeScenario {
     route.afterNext(MOVE, () -> holder.session.close());
     failOver(server.copyData());
     sim.time.advance(ofSeconds(1));
-    assertThat(open("").tryAcquire()).isTrue();
+    assertThat(open("longestTtl=0s").tryAcquire()).isTrue();
   }
 
   @Test
   void refusedMultiLock_releasesThePartsThatItWasGranted() {
     // An expired record makes the store request this part separately.
-    open("").acquire(ofSeconds(1));
+    open("longestTtl=0s").acquire(ofSeconds(1));
     sim.time.advance(ofSeconds(2));
-    SimulatedSession rival = open("");
+    SimulatedSession rival = open("longestTtl=0s");
     rival.get(rival.session.request(SimulatedSession.attempt("rival", "second")));
     var parts =
         List.of(

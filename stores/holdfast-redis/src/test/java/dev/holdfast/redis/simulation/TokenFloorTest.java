@@ -30,8 +30,8 @@ class TokenFloorTest extends NativeScenario {
   @ParameterizedTest
   @EnumSource
   void afterADataLoss_tokensExceedTheHighestThatTheClientSaw(Source source) {
-    SimulatedSession other = open("");
-    SimulatedSession client = open("");
+    SimulatedSession other = open("longestTtl=0s");
+    SimulatedSession client = open("longestTtl=0s");
     other.get(other.store.raiseSequences(AHEAD));
     long seen =
         switch (source) {
@@ -52,7 +52,7 @@ class TokenFloorTest extends NativeScenario {
     failOver(VirtualRedis.NO_DATA);
     other.route(0).cut(FOREVER);
     client.awaitAttached();
-    assertThat(open("").acquire()).isGreaterThan(seen);
+    assertThat(open("longestTtl=0s").acquire()).isGreaterThan(seen);
   }
 
   /** No virtual time passes, so only the stored counter can tell the grants apart. */

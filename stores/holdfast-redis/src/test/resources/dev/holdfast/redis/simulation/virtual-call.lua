@@ -11,7 +11,7 @@ end
 
 function replaced.PUBLISH(channel, message)
   table.insert(published, {channel, message})
-  return 1
+  return string.find(channels, ' ' .. channel .. ' ', 1, true) and 1 or 0
 end
 
 function replaced.PUBSUB(_, channel)

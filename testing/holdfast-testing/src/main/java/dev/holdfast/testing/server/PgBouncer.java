@@ -37,14 +37,14 @@ public final class PgBouncer implements AutoCloseable {
   private final int port;
   private final ServerProcess process;
 
-  private PgBouncer(DatabaseServer server) throws IOException {
+  private PgBouncer(int serverPort) throws IOException {
     String program = Executables.find("pgbouncer", "pgbouncer");
     folder = Files.createTempDirectory("holdfast-pgbouncer-");
     UnprivilegedUser.chown(folder);
     port = Ports.free();
     Files.writeString(folder.resolve("users.txt"), "\"holdfast\" \"\"\n");
     Path configuration = folder.resolve("pgbouncer.ini");
-    Files.writeString(configuration, CONFIGURATION.formatted(server.port(), port));
+    Files.writeString(configuration, CONFIGURATION.formatted(serverPort, port));
     List<String> command = UnprivilegedUser.command(List.of(program, configuration.toString()));
     process = ServerProcess.start("pgbouncer-" + port, command, folder);
   }
@@ -54,11 +54,16 @@ public final class PgBouncer implements AutoCloseable {
     if (server.program() != DatabaseProgram.POSTGRESQL) {
       throw new IllegalArgumentException("PgBouncer needs PostgreSQL, not " + server.program());
     }
+    return inFrontOf(server.port());
+  }
+
+  /** Starts a pooler for the PostgreSQL server, or a proxy of one, on a loopback port. */
+  public static PgBouncer inFrontOf(int serverPort) {
     // Another process may bind the port after it was chosen. PgBouncer then exits.
     for (int attempt = 1; ; attempt++) {
       PgBouncer pooler;
       try {
-        pooler = new PgBouncer(server);
+        pooler = new PgBouncer(serverPort);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

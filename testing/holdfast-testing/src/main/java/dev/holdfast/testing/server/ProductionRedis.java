@@ -14,8 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -51,7 +49,9 @@ public final class ProductionRedis implements AutoCloseable {
         redis.startServer(machine);
       }
       // A sentinel that starts earlier finds the replicas only after ten seconds.
-      redis.awaitInfo(redis.serverPorts.get(0), "min_slaves_good_slaves", "2"::equals);
+      for (String replica : List.of("slave0", "slave1")) {
+        redis.awaitInfo(redis.serverPorts.get(0), replica, state -> state.contains("state=online"));
+      }
       for (int machine = 0; machine < MACHINES; machine++) {
         redis.startSentinel(machine);
       }
@@ -146,28 +146,6 @@ public final class ProductionRedis implements AutoCloseable {
   /** Waits until a machine's server replicates from a primary. */
   public void awaitReplica(int machine) {
     awaitInfo(serverPorts.get(machine), "master_link_status", "up"::equals);
-  }
-
-  /**
-   * Shortens the first pause from 33 s to 3 s, by adding {@code longestTtl} to servers that are
-   * already in use. The session of the earlier client shows that the primary has not just crashed.
-   *
-   * @param connect creates a lock client for an address
-   * @param lock acquires and releases a lock
-   */
-  public <C extends AutoCloseable> void passFirstPause(
-      Function<String, C> connect, Consumer<C> lock) throws Exception {
-    int port = serverPorts.get(0);
-    awaitInfo(port, "uptime_in_seconds", seconds -> Long.parseLong(seconds) >= 5);
-    String uri =
-        "redis://holdfast:%s@%s:%d"
-            .formatted(ManualPage.password("REDIS_APP_PASSWORD"), HOST, port);
-    try (C earlier = connect.apply(uri)) {
-      lock.accept(earlier);
-      try (C later = connect.apply(uri + "?longestTtl=30s")) {
-        lock.accept(later);
-      }
-    }
   }
 
   /** The ports of all running servers and sentinels. */

@@ -115,6 +115,7 @@ public final class RedisSentinel implements AutoCloseable {
           .config("replica-announce-port " + firstPrimaryPort.proxy().port());
     }
     RedisServer primary = first.start();
+    primary.undoFirstUse();
     servers.add(primary);
     for (int i = 0; i < REPLICAS; i++) {
       servers.add(

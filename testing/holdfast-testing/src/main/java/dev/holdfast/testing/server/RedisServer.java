@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class RedisServer implements AutoCloseable {
 
   private static final String HOST = "127.0.0.1";
+  private static final String ROSTER = "{hf:0}:g";
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
   private static final int BIND_ATTEMPTS_MAX = 10;
@@ -66,6 +68,9 @@ public final class RedisServer implements AutoCloseable {
     }
     try {
       server.awaitFirstStart();
+      if (!options.firstStart) {
+        server.recordFirstUse();
+      }
       return server;
     } catch (IOException e) {
       server.close();
@@ -89,6 +94,29 @@ public final class RedisServer implements AutoCloseable {
       }
       port = Ports.free();
       process = launch();
+    }
+  }
+
+  /** Saves each test the pause of up to 3 s after a first start. */
+  private void recordFirstUse() {
+    try (RawRedis redis = raw()) {
+      Map<String, String> info = redis.info("default");
+      String mode = info.getOrDefault("redis_mode", info.get("server_mode"));
+      if ("standalone".equals(mode) && "master".equals(info.get("role"))) {
+        redis.command(
+            "HSET", ROSTER, "#", "?" + info.get("run_id") + " " + info.get("master_replid"));
+      }
+    } catch (RedisErrorException refusesWrites) {
+      // The test has configured that, and waits for the pause if it lifts the restriction.
+    }
+  }
+
+  /** The first replica changes the replication id, which a client must record instead. */
+  void undoFirstUse() {
+    try (RawRedis redis = raw()) {
+      if (redis.command("GET", "{hf:0}:v") == null && redis.command("HGET", ROSTER, "#") != null) {
+        redis.command("DEL", ROSTER);
+      }
     }
   }
 

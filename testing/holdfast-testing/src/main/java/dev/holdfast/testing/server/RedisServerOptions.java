@@ -18,6 +18,7 @@ public final class RedisServerOptions {
   final boolean clientCertificates;
   final boolean sentinel;
   final boolean steppableClock;
+  final boolean firstStart;
   final List<String> configLines;
   final @Nullable Integer port;
 
@@ -29,6 +30,7 @@ public final class RedisServerOptions {
     this.clientCertificates = builder.clientCertificates;
     this.sentinel = builder.sentinel;
     this.steppableClock = builder.steppableClock;
+    this.firstStart = builder.firstStart;
     this.configLines = List.copyOf(builder.configLines);
     this.port = builder.port;
   }
@@ -44,6 +46,7 @@ public final class RedisServerOptions {
     private boolean clientCertificates;
     private boolean sentinel;
     private boolean steppableClock;
+    private boolean firstStart;
     private final List<String> configLines = new ArrayList<>();
     private @Nullable Integer port;
 
@@ -99,6 +102,7 @@ public final class RedisServerOptions {
 
     /** Makes the server a replica of another. */
     public Builder replicaOf(RedisServer primary) {
+      primary.undoFirstUse();
       config("replicaof " + primary.host() + " " + primary.port());
       primary.password().ifPresent(secret -> config("masterauth " + secret));
       return this;
@@ -111,6 +115,15 @@ public final class RedisServerOptions {
      */
     public Builder steppableClock() {
       steppableClock = true;
+      return this;
+    }
+
+    /**
+     * Leaves the server empty, so that it pauses its first grants as a user's does. By default, a
+     * standalone server starts as if a client had waited for that under the default prefix.
+     */
+    public Builder firstStart() {
+      firstStart = true;
       return this;
     }
 

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Credentials;
 import dev.holdfast.CredentialsSupplier;
+import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
-import dev.holdfast.spring.boot.LockClientCustomizer;
 import dev.holdfast.spring.boot.store.LockHealth;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
@@ -28,20 +28,20 @@ class ApplicationRedisTest {
   }
 
   @Test
-  void unsafeEviction_showsInHealth_andCanBeRefusedOrIgnored() {
+  void unsafeEviction_isRefused_unlessItIsToShowInHealthOrBeIgnored() {
     try (RedisServer redis =
         RedisServer.builder()
             .config("maxmemory 64mb")
             .config("maxmemory-policy allkeys-lru")
             .start()) {
       runner(redis)
+          .withPropertyValues("holdfast.redis.eviction=warn")
           .run(context -> {
             LockHealth health = LockHealth.of(context.getBean(LockClient.class));
             assertThat(health.up()).isTrue();
             assertThat(health.details().get("warnings")).asString().contains("allkeys-lru");
           });
       runner(redis)
-          .withPropertyValues("holdfast.redis.eviction=refuse")
           .run(context -> assertThat(context).getFailure().hasStackTraceContaining("allkeys-lru"));
       runner(redis)
           .withPropertyValues(
@@ -68,17 +68,17 @@ class ApplicationRedisTest {
 
   @Test
   void longestTtlProperty_pausesGrantsOnANewServer() {
-    try (RedisServer redis = RedisServer.start();
+    try (RedisServer redis = RedisServer.builder().firstStart().start();
         var raw = redis.raw()) {
       runner(redis)
-          .withPropertyValues("holdfast.redis.longest-ttl=1h")
+          .withPropertyValues(
+              "holdfast.redis.longest-ttl=1h", "holdfast.url=" + redis.uri() + "?local=false")
           .run(context -> {
             var lease = context.getBean(LockClient.class).lock("n").acquireAsync();
 
             await().until(() -> raw.command("HGET", "{hf:0}:s", "@") != null);
             String[] pause = raw.command("HGET", "{hf:0}:s", "@").toString().split(" ", -1);
-            assertThat(Duration.ofMillis(Long.parseLong(pause[2]) - Long.parseLong(pause[1])))
-                .hasHours(1);
+            assertThat(Duration.ofMillis(Long.parseLong(pause[3]))).hasHours(1);
             assertThat(lease).isNotDone();
             lease.cancel(false);
           });
@@ -87,7 +87,7 @@ class ApplicationRedisTest {
 
   @Test
   void longestTtlProperty_overridesTheAddress() {
-    try (RedisServer redis = RedisServer.start();
+    try (RedisServer redis = RedisServer.builder().firstStart().start();
         var raw = redis.raw()) {
       runner(redis)
           .withPropertyValues(
@@ -101,23 +101,14 @@ class ApplicationRedisTest {
   }
 
   @Test
-  void sessionTtlAboveLongestTtl_failsStartup_whereverEitherIsSet() {
+  void sessionTtlAboveLongestTtl_starts() {
     try (RedisServer redis = RedisServer.start()) {
-      ApplicationContextRunner limited =
-          runner(redis)
-              .withPropertyValues("holdfast.redis.longest-ttl=10s", "holdfast.fail-fast=false");
-      assertFails(limited, "The TTL 30s exceeds longestTtl=10s");
-      assertFails(limited.withPropertyValues("holdfast.session.ttl=11s"), "TTL 11s exceeds");
-      assertFails(
-          limited.withBean(
-              LockClientCustomizer.class, () -> it -> it.sessionTtl(Duration.ofSeconds(12))),
-          "TTL 12s exceeds");
-      assertFails(
-          runner(redis).withPropertyValues("holdfast.url=" + redis.uri() + "?longestTtl=10s"),
-          "The TTL 30s exceeds longestTtl=10s");
-      limited
-          .withPropertyValues("holdfast.session.ttl=10s")
-          .run(context -> assertThat(context).hasNotFailed());
+      runner(redis)
+          .withPropertyValues("holdfast.redis.longest-ttl=10s")
+          .run(context ->
+              assertThat(context.getBean(LockClient.class).lock("n").tryAcquire(Duration.ZERO))
+                  .get()
+                  .satisfies(Lease::close));
     }
   }
 

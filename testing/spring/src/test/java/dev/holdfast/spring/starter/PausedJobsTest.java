@@ -39,7 +39,7 @@ class PausedJobsTest {
   private final List<String> warnings = new CopyOnWriteArrayList<>();
   private final List<String> runs = new CopyOnWriteArrayList<>();
   private final List<Throwable> failures = new CopyOnWriteArrayList<>();
-  private final RedisServer redis = RedisServer.start();
+  private final RedisServer redis = RedisServer.builder().firstStart().start();
 
   @EnableLocked
   @EnableAsync
@@ -104,7 +104,8 @@ class PausedJobsTest {
     var context = new AnnotationConfigApplicationContext();
     context.register(Application.class);
     context.registerBean(ThreadPoolTaskScheduler.class, () -> scheduler);
-    context.registerBean(LockClient.class, () -> LockClient.connect(redis.uri() + options));
+    context.registerBean(
+        LockClient.class, () -> LockClient.connect(redis.uri() + options + "&local=false"));
     context.registerBean(Jobs.class, () -> new Jobs(runs));
     context.refresh();
     return context;

@@ -45,9 +45,11 @@ public record ChaosOptions(
     return dataLoss && plantedBug != PlantedBug.NO_LONGEST_TTL;
   }
 
-  /** The address option that every client of the run needs, if any. */
+  /** The option that fits the pause to the run's TTL. The short TTLs of other runs survive none. */
   String longestTtlOption() {
-    return usesLongestTtl() ? "&longestTtl=" + DurationText.of(ttl) : "";
+    return usesLongestTtl()
+        ? "&longestTtl=" + DurationText.of(ttl)
+        : store.reclaimsLeases() ? "&longestTtl=0s" : "";
   }
 
   boolean usesAsyncReleaseOrLockCache() {

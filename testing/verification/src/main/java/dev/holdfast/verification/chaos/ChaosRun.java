@@ -135,7 +135,7 @@ final class ChaosRun {
     String uri = servers.uri() + "?connectTimeout=60s&timeout=30s" + servers.addressOptions();
     return options.usesLongestTtl()
         ? LockClient.builder(uri + options.longestTtlOption()).sessionTtl(options.ttl()).connect()
-        : LockClient.connect(uri);
+        : LockClient.connect(uri + options.longestTtlOption());
   }
 
   private void injectFaults(FaultScheduler scheduler) {

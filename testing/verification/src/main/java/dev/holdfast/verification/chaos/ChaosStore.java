@@ -67,7 +67,7 @@ public enum ChaosStore {
     return hasQueues() && this != MARIADB;
   }
 
-  /** Whether holders reclaim the leases that the store has lost, given {@code longestTtl}. */
+  /** Whether holders reclaim the leases that the store has lost. */
   boolean reclaimsLeases() {
     return this == REDIS_6_2 || this == REDIS_7_0 || this == SENTINEL || this == CLUSTER;
   }

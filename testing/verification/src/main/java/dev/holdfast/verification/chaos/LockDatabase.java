@@ -108,7 +108,9 @@ public final class LockDatabase implements AutoCloseable {
 
   /** The ids in the session table. */
   public List<String> sessions() {
-    return query("SELECT id FROM holdfast_session", row -> new String(row.getBytes(1), UTF_8));
+    return query(
+        "SELECT id FROM holdfast_session WHERE id < 'p'",
+        row -> new String(row.getBytes(1), UTF_8));
   }
 
   /** The rows of the resource table that match a SQL condition. */

@@ -36,7 +36,7 @@ class AbortedAcquireTest {
    * the semaphore is deleted.
    */
   private static final Set<String> PERMANENT_KEYS =
-      Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v", "{hf:0}:m:free", "{hf:0}:m:held");
+      Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v", "{hf:0}:g", "{hf:0}:m:free", "{hf:0}:m:held");
 
   private static final int MAX_SCRIPT_CALLS = 4;
 

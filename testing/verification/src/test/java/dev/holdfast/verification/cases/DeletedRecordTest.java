@@ -2,7 +2,6 @@ package dev.holdfast.verification.cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -49,24 +48,6 @@ class DeletedRecordTest {
         assertThat(b.lock("k").inspect().holders().get(0).fencingToken())
             .isEqualTo(leaseB.fencingToken());
       }
-    }
-  }
-
-  @Test
-  void flushAll_isDetectedBeforeTheLeaseExpires() throws Exception {
-    try (RedisFixture fixture = RedisFixture.create()) {
-      LockClient a = fixture.client(TTL);
-      LockClient b = fixture.client(TestTimeouts.LONG);
-      Lease leaseA = a.lock("k").acquire(TestTimeouts.LONG);
-      fixture.raw().command("FLUSHALL");
-
-      await().atMost(TestTimeouts.LONG).until(() -> leaseA.lossReason().isPresent());
-      assertThat(leaseA.lossReason()).contains(LossReason.STORE_SAID);
-
-      try (Lease leaseB = b.lock("k").acquire(TestTimeouts.LONG)) {
-        assertThat(leaseB.fencingToken()).isGreaterThan(leaseA.fencingToken());
-      }
-      assertThatThrownBy(leaseA::close).isInstanceOf(LockLostException.class);
     }
   }
 }

@@ -32,11 +32,14 @@ class GrantLostInFailoverTest {
   private static final Duration TTL = Duration.ofSeconds(20);
 
   @Test
-  void failoverToALaggingReplica_reportsTheLoss_andTheNextTokenIsHigher() throws Exception {
+  void withoutThePause_failoverToALaggingReplica_reportsTheLoss_andTheNextTokenIsHigher()
+      throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     try (RedisSentinel group = RedisSentinel.builder().start();
-        LockClient a = LockClient.builder(group.uri()).sessionTtl(TTL).connect();
-        LockClient b = LockClient.builder(group.uri()).sessionTtl(TTL).connect()) {
+        LockClient a =
+            LockClient.builder(group.uri() + "?longestTtl=0s").sessionTtl(TTL).connect();
+        LockClient b =
+            LockClient.builder(group.uri() + "?longestTtl=0s").sessionTtl(TTL).connect()) {
       Lease replicated = a.lock("known").acquire(TestTimeouts.LONG);
       b.semaphore("k").trySetPermits(1);
       RedisServer primary = group.primary();
@@ -74,8 +77,8 @@ class GrantLostInFailoverTest {
   void withMinReplicas_theGrantIsRefused_andLeavesNothing() throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     try (RedisSentinel group = RedisSentinel.builder().start();
-        LockClient a = LockClient.connect(group.uri() + "?minReplicas=1");
-        LockClient b = LockClient.connect(group.uri())) {
+        LockClient a = LockClient.connect(group.uri() + "?minReplicas=1&longestTtl=0s");
+        LockClient b = LockClient.connect(group.uri() + "?longestTtl=0s")) {
       List<RedisServer> replicas = group.replicas();
       replicas.forEach(RedisServer::pause);
       assertThatThrownBy(() -> a.lock("k").acquire(TestTimeouts.LONG))

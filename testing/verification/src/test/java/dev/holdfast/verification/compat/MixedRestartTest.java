@@ -41,6 +41,8 @@ class MixedRestartTest implements UsesReleases {
   }
 
   private static final Duration WAIT = Duration.ofSeconds(30);
+
+  /** Only the release needs the option. It shortens the pause of both versions. */
   private static final String GUARANTEED = "?ttl=10s&longestTtl=10s";
 
   @AutoClose private final RedisServer server = RedisServer.start();
@@ -68,12 +70,6 @@ class MixedRestartTest implements UsesReleases {
 
   private LockClient connectHolder(String options) {
     return LockClient.connect(holderUri(options));
-  }
-
-  /** Uses a latch, because a lock would await the pause of a new server. */
-  private static void openSessions(LockClient first, LockClient second) {
-    first.countDownLatch("first").trySetCount(1);
-    second.countDownLatch("second").trySetCount(1);
   }
 
   private void disconnectHolder() {
@@ -125,11 +121,11 @@ class MixedRestartTest implements UsesReleases {
         server.restartWithoutData();
       }
       await().atMost(WAIT).until(() -> command("HGET", "{hf:0}:s", "@") != null);
-      Future<Lease> waiting = witness.lock("n").acquireAsync();
+      Future<Lease> waiting = witness.lock("n").acquireAsync(WAIT.multipliedBy(3));
 
       holderProxy.restore();
 
-      await().atMost(WAIT).until(() -> command("HGET", "{hf:0}:s", "@") == null);
+      await().atMost(WAIT.plus(WAIT)).until(() -> command("HGET", "{hf:0}:s", "@") == null);
       await().atMost(WAIT).until(() -> command("ZCARD", "{hf:0}:q:n").equals(1L));
       assertThat(waiting).isNotDone();
       assertThat(List.of(lease, other)).allMatch(Lease::isHeld);
@@ -140,33 +136,24 @@ class MixedRestartTest implements UsesReleases {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("dev.holdfast.verification.compat.Version#pairs")
-  void optionOfOneVersion_makesTheOtherWarn(Version with, Version without) throws Exception {
-    try (LockClient having = with.connect(server.uri() + "?ttl=1m&longestTtl=1m");
-        LockClient lacking = without.connect(server.uri())) {
-      openSessions(having, lacking);
+  /** The release's client has no option, and so cannot begin a pause after a failover. */
+  @Test
+  void releaseWithoutTheOption_obeysThePause_andDoesNotProlongIt() throws Exception {
+    try (LockClient holder = connectHolder("");
+        LockClient older = Version.RELEASED.connect(server.uri());
+        Lease lease = holder.lock("n").acquire(WAIT);
+        Lease other = older.lock("other").acquire(WAIT)) {
+      command("REPLICAOF", "127.0.0.1", "" + holderProxy.port());
+      command("REPLICAOF", "NO", "ONE");
+      holderProxy.cut();
+      await().atMost(WAIT).until(() -> command("HGET", "{hf:0}:s", "@") != null);
+      // The test server is too young to be taken for a replica that has copied a primary.
+      command("HDEL", "{hf:0}:g", "*");
 
-      await()
-          .atMost(WAIT)
-          .untilAsserted(() ->
-              assertThat(lacking.storeWarnings().toString()).contains("this client lacks it"));
-    }
-  }
+      older.lock("free").acquire(Duration.ofSeconds(20)).close();
 
-  /** A doctor finds the option in the last letter of a session's id, {@code L} or {@code N}. */
-  @ParameterizedTest
-  @MethodSource("dev.holdfast.verification.compat.Version#pairs")
-  void optionOfOneVersion_isReportedByBothDoctors(Version with, Version without) throws Exception {
-    try (LockClient having = with.connect(server.uri() + "?ttl=1m&longestTtl=1m");
-        LockClient lacking = without.connect(server.uri())) {
-      openSessions(having, lacking);
-
-      // A release's findings are of its own class, so only their text can be read.
-      assertThat(having.diagnose().toString())
-          .contains("without longestTtl: ")
-          .doesNotContain("before 0.7");
-      assertThat(lacking.diagnose().toString()).contains("this address lacks longestTtl, unlike");
+      assertThat(command("HGET", "{hf:0}:s", "@")).isNull();
+      assertThat(List.of(lease, other)).allMatch(Lease::isHeld);
     }
   }
 

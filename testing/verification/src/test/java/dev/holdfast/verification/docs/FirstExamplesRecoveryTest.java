@@ -83,7 +83,7 @@ class FirstExamplesRecoveryTest {
     PausableTime timers = closeLater(new PausableTime());
     SkippingClock clock = new SkippingClock();
     start(() ->
-        LockClient.builder(redis.uri())
+        LockClient.builder(redis.uri() + "?longestTtl=4s")
             .sessionTtl(Duration.ofSeconds(4))
             .time(clock, timers)
             .connect());

@@ -3,7 +3,6 @@ package dev.holdfast.verification.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.holdfast.LockClient;
 import dev.holdfast.testing.ManualPage;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.ProductionRedis;
@@ -29,9 +28,6 @@ class ProductionDoctorTest {
   void documentedServers_passTheDoctor_needALogin_andKeepTheirData(
       RedisVersion version, @TempDir Path folder) throws Exception {
     try (ProductionRedis redis = ProductionRedis.start(PAGE, folder, version)) {
-      redis.passFirstPause(
-          LockClient::connect, client -> client.lock("first").acquireAsync().join().close());
-
       assertDoctorPasses(redis);
       assertThat(redis.denials()).isEmpty();
       redis.restartSentinel(0);
@@ -52,7 +48,7 @@ class ProductionDoctorTest {
 
       String output = String.join("\n", shell.lines());
       assertThat(exitCode).as("%s%n%s", output, shell.errorLines()).isZero();
-      assertThat(output).contains("failover", "sentinel", "rollout");
+      assertThat(output).contains("reclaim", "sentinel");
     }
   }
 

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class FailoverUnderLoadTest {
 
-  private static final String OPTIONS = "?minReplicas=1&minReplicasTimeout=1s&ttl=10s";
+  private static final String OPTIONS =
+      "?minReplicas=1&minReplicasTimeout=1s&ttl=10s&longestTtl=10s";
   private static final int FAILOVERS = 3;
   private static final int CLIENTS = 5;
   private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(20);

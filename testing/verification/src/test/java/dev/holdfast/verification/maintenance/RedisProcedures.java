@@ -21,7 +21,7 @@ final class RedisProcedures {
 
   static void restart() throws Exception {
     try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
-        Workload load = new Workload(server.uri())) {
+        Workload load = new Workload(server.uri() + "?longestTtl=0s")) {
       load.unnoticed(() -> redisCli(server).run("BGSAVE"));
       load.withRedisRestart(server::shutDown, server::restartWithData);
     }
@@ -29,7 +29,7 @@ final class RedisProcedures {
 
   static void restore() throws Exception {
     try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
-        Workload load = new Workload(server.uri() + "?ttl=6s")) {
+        Workload load = new Workload(server.uri() + "?ttl=6s&longestTtl=0s")) {
       load.unnoticed(() -> redisCli(server).run("SAVE"));
       load.losingData(() -> {
         server.kill();

@@ -199,7 +199,9 @@ class OutboxFaultsTest {
       redis = withRedis ? RedisServer.start() : null;
       // A starting JVM on a busy machine can take seconds to load a driver.
       store =
-          (redis == null ? outbox.database().url() + "&createTables=true&" : redis.uri() + "?")
+          (redis == null
+                  ? outbox.database().url() + "&createTables=true&"
+                  : redis.uri() + "?longestTtl=1s&")
               + "connectTimeout=1m&"
               + ttl;
     }

@@ -6,13 +6,14 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Lists the keys of a Redis server, except for the three that Holdfast keeps permanently: the
- * sessions ({@code :s}), the client descriptions ({@code :i}) and the version of the data format
- * ({@code :v}).
+ * Lists the keys of a Redis server, except for the four that Holdfast keeps permanently: the
+ * sessions ({@code :s}), the client descriptions ({@code :i}), the roster ({@code :g}) and the
+ * version of the data format ({@code :v}).
  */
 final class LeftoverKeys {
 
-  private static final Set<String> PERMANENT_KEYS = Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
+  private static final Set<String> PERMANENT_KEYS =
+      Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v", "{hf:0}:g");
 
   private LeftoverKeys() {}
 

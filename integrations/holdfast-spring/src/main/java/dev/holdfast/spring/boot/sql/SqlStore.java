@@ -125,6 +125,7 @@ public record SqlStore(
     put(options, "prefix", properties.tablePrefix());
     put(options, "timeout", properties.timeout());
     put(options, "connectTimeout", properties.connectTimeout());
+    put(options, "longestTtl", properties.longestTtl());
     put(options, "listen", properties.listen());
     put(options, "listenUrl", properties.listenUrl());
     InitializeSchema mode = properties.initializeSchema();

@@ -54,6 +54,7 @@ public record OverriddenOptions(Store store) {
     compare("jdbc.table-prefix", jdbc.tablePrefix(), "prefix");
     compare("jdbc.timeout", jdbc.timeout(), "timeout");
     compare("jdbc.connect-timeout", jdbc.connectTimeout(), "connectTimeout");
+    compare("jdbc.longest-ttl", jdbc.longestTtl(), "longestTtl");
     compare("jdbc.listen", jdbc.listen(), "listen");
     // Without the values, which may have passwords.
     if (differs(jdbc.listenUrl(), "listenUrl")) {

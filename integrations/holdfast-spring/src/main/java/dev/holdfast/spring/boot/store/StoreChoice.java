@@ -12,9 +12,12 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.container.ContainerImageMetadata;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
@@ -221,6 +224,22 @@ public record StoreChoice(
     if (fromProperties) {
       redisSettings().checkDatabase(store, Reporter.of(beans));
     }
+  }
+
+  /**
+   * Marks a container behind one of Boot's service connections as local. It is new at every start,
+   * and its address is not a loopback one if Docker runs elsewhere.
+   */
+  public Store withLocalContainer(Store store, ConfigurableListableBeanFactory beans) {
+    boolean container =
+        store.supportsRedissonLayout()
+            && details.getIfAvailable() == null
+            && properties.url() == null
+            && Stream.of(beans.getDependenciesForBean("holdfastRedisDetails"))
+                .filter(beans::containsBeanDefinition)
+                .map(beans::getBeanDefinition)
+                .anyMatch(ContainerImageMetadata::isPresent);
+    return container ? store.with("local", "true") : store;
   }
 
   private RedisSettings redisSettings() {

@@ -39,7 +39,7 @@ public enum PlantedBug {
   /** All writes carry the same token, so the guard accepts the write of a paused holder. */
   UNFENCED,
 
-  /** Redis loses data, but the clients lack the option {@code longestTtl}. */
+  /** Redis loses data, but the clients have {@code longestTtl=0s}. */
   NO_LONGEST_TTL;
 
   boolean ignoresLoss() {

@@ -179,9 +179,11 @@ class DegradedHealthTest {
 
   @Test
   void pause_isVisibleUntilItEnds_withoutAnotherAcquisition() throws Exception {
-    try (RedisServer redis = RedisServer.start();
+    try (RedisServer redis = RedisServer.builder().firstStart().start();
         LockClient client =
-            LockClient.builder(redis.uri() + "?longestTtl=8s").sessionTtl(ofSeconds(8)).connect()) {
+            LockClient.builder(redis.uri() + "?longestTtl=8s&local=false")
+                .sessionTtl(ofSeconds(8))
+                .connect()) {
       CompletableFuture<Lease> waiter = client.lock("first").acquireAsync(TIMEOUT);
       await().atMost(TIMEOUT).until(() -> client.storeProblem().isPresent());
       assertThat(waiter.cancel(false)).isTrue();

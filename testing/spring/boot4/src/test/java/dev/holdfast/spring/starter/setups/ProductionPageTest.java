@@ -14,7 +14,6 @@ import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.ProductionRedis;
-import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,8 +103,6 @@ class ProductionPageTest {
   @Test
   void withRedis_fencedWriteCommits_andAStaleOneIsRejected() throws Exception {
     try (var redis = ProductionRedis.start(PAGE, folder, RedisVersion.DISTRIBUTION)) {
-      redis.passFirstPause(
-          LockClient::connect, client -> client.lock("first").acquireAsync().join().close());
       try (var application = start(yamlFor(redis))) {
         Sales sales = application.getBean(Sales.class);
         sales.sell();
@@ -121,17 +118,12 @@ class ProductionPageTest {
 
   @Tag("full")
   @Test
-  void withRedis_firstStartPauses_andALockSurvivesAFailover() throws Exception {
+  void withRedis_aLockSurvivesAFailover() throws Exception {
     try (var redis = ProductionRedis.start(PAGE, folder, RedisVersion.DISTRIBUTION);
         var application = start(yamlFor(redis))) {
       LockClient locks = application.getBean(LockClient.class);
       Sales sales = application.getBean(Sales.class);
       sales.sell();
-      try (RawRedis primary = redis.admin(0)) {
-        assertThat(Long.parseLong(primary.info("server").get("uptime_in_seconds")))
-            .isGreaterThanOrEqualTo(33);
-      }
-
       try (Lease lease = locks.lock("held").acquire()) {
         redis.crash(0);
         sales.sell();
@@ -233,7 +225,9 @@ class ProductionPageTest {
       proxy.delay(Direction.TO_CLIENT, Duration.ofMillis(150));
       try (var application =
           start(
-              yaml(SQL_STORE, proxy.port()) + "---\n" + PAGE.block("A distant database"),
+              yaml(SQL_STORE, proxy.port())
+                  + "---\n"
+                  + ManualPage.read("docs/stores/sql.md").block("A distant database"),
               "--holdfast.fail-fast=true",
               "--spring.flyway.url=jdbc:mysql://127.0.0.1:" + mysql.port() + "/shop")) {
         application.getBean(Sales.class).sell();

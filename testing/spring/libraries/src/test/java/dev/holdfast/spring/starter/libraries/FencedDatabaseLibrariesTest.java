@@ -101,7 +101,7 @@ class FencedDatabaseLibrariesTest {
     String address =
         store == Store.SQL
             ? rows.url() + "&createTables=true&timeout=30s&connectTimeout=30s"
-            : servers.redis().uri();
+            : servers.redis().uri() + "?longestTtl=0s";
     try (AgroalDataSource pool = Jta.pool(program, rows, /* xa= */ false)) {
       FencedDatabase database = FencedDatabase.of(pool);
       if (store == Store.REDIS) {

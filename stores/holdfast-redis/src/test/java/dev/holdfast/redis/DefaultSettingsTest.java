@@ -1,0 +1,187 @@
+package dev.holdfast.redis;
+
+import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockView;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * A single server loses data under clients without any option. A holder has 40 locks, of which 20
+ * were granted just before the fault, and a rival asks for all of them.
+ */
+@Tag("slow")
+class DefaultSettingsTest {
+
+  @AutoClose RestartFixture redis;
+
+  private List<Lease> startAndHold(String... config) throws InterruptedException {
+    var server = RedisServer.builder().config("repl-diskless-sync-delay 0");
+    List.of(config).forEach(server::config);
+    redis = new RestartFixture(server.start(), "");
+    return redis.hold("early", 20);
+  }
+
+  private static List<CompletableFuture<Lease>> requestAll(LockClient rival, List<Lease> leases) {
+    return leases.stream().map(it -> rival.lock(it.name()).acquireAsync(WAIT_TIMEOUT)).toList();
+  }
+
+  /** Waits for longer than a first start or a flush would pause. */
+  private static void assertNoneGranted(List<CompletableFuture<Lease>> requests) {
+    await().during(ofSeconds(4)).until(() -> requests.stream().noneMatch(it -> it.isDone()));
+  }
+
+  private static void assertStored(List<Lease> leases, LockClient other) {
+    for (Lease lease : leases) {
+      assertThat(lease.isHeld()).as(lease.name()).isTrue();
+      assertThat(other.lock(lease.name()).inspect().holders())
+          .extracting(LockView.Holder::fencingToken)
+          .containsExactly(lease.fencingToken());
+    }
+  }
+
+  @Test
+  void emptyRestart_thatANewClientReachesFirst() throws Exception {
+    List<Lease> leases = startAndHold();
+    redis.disconnect();
+    redis.server.restartWithoutData();
+    LockClient rival = redis.rival();
+    var requests = requestAll(rival, leases);
+    await().until(redis::isPaused);
+    redis.reconnect();
+
+    assertNoneGranted(requests);
+    assertStored(leases, rival);
+  }
+
+  @Test
+  void emptyRestart_withARivalFromBefore_andAHolderThatStaysCutOff() throws Exception {
+    List<Lease> leases = startAndHold();
+    LockClient rival = redis.rival();
+    redis.disconnect();
+    redis.server.restartWithoutData();
+
+    assertNoneGranted(requestAll(rival, leases));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void restartFromOlderData_andALateHolder(boolean appendOnly) throws Exception {
+    List<Lease> leases = startAndHold("appendonly " + (appendOnly ? "yes" : "no"));
+    // Either way, the files get no further write.
+    redis.command(
+        appendOnly ? new String[] {"CONFIG", "SET", "appendonly", "no"} : new String[] {"SAVE"});
+    leases.addAll(redis.hold("late", 20));
+    redis.disconnect();
+    redis.server.kill();
+    redis.server.restartWithData();
+    assertThat(redis.command("EXISTS", "{hf:0}:l:early0", "{hf:0}:l:late0")).isEqualTo(1L);
+    LockClient rival = redis.rival();
+
+    assertNoneGranted(requestAll(rival, leases));
+    redis.reconnect();
+    assertStored(leases, rival);
+  }
+
+  @Test
+  void addressThatMovesToAPromotedReplica() throws Exception {
+    redis =
+        new RestartFixture(RedisServer.builder().config("repl-diskless-sync-delay 0").start(), "");
+    try (RedisServer replica = RedisServer.builder().replicaOf(redis.server).start();
+        RawRedis raw = replica.raw()) {
+      redis.server.awaitReplicas(1);
+      List<Lease> leases = redis.hold("early", 20);
+      await().until(() -> raw.command("EXISTS", "{hf:0}:l:early19").equals(1L));
+      raw.command("REPLICAOF", "NO", "ONE");
+      leases.addAll(redis.hold("late", 20));
+      redis.disconnect();
+      redis.server.kill();
+      redis.proxy.redirect(replica.port());
+      LockClient rival = redis.connect(replica.uri(), "rival");
+
+      assertNoneGranted(requestAll(rival, leases));
+      redis.reconnect();
+      assertStored(leases, rival);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"nothing", "run_id", "uptime_in_seconds"})
+  void flush_keepsTheLocksOfAConnectedHolder_whateverTheServerHides(String field) throws Exception {
+    startAndHold().forEach(Lease::close);
+    redis.holder.close();
+    redis.command("FLUSHALL");
+    try (RewritingProxy proxy = RewritingProxy.hiding(redis.server, field)) {
+      LockClient holder = redis.connect("redis://" + proxy.address(), "holder");
+      List<Lease> leases =
+          List.of(holder.lock("a").acquire(WAIT_TIMEOUT), holder.lock("b").acquire(WAIT_TIMEOUT));
+      redis.command("FLUSHALL");
+
+      LockClient rival = redis.connect("redis://" + proxy.address(), "rival");
+      assertThat(rival.lock("a").tryLock()).isFalse();
+      assertStored(leases, rival);
+      leases.forEach(Lease::close);
+      rival.lock("a").acquire(ZERO).close();
+    }
+  }
+
+  /** As in a test suite that flushes before each test. */
+  @Test
+  void onlyClientOfALocalServer_continuesAtOnceAfterEachFlush() throws Exception {
+    startAndHold().forEach(Lease::close);
+    for (int i = 0; i < 20; i++) {
+      redis.command("FLUSHALL");
+      assertThat(redis.holder.lock("n").tryLock()).isTrue();
+      redis.holder.lock("n").unlock();
+      redis.command("FLUSHALL");
+      assertThat(redis.holder.countDownLatch("latch").trySetCount(1)).isTrue();
+      await().atMost(ofSeconds(2)).until(() -> !redis.isPaused());
+    }
+    assertThat((List<?>) redis.command("PUBSUB", "CHANNELS")).hasSize(2);
+  }
+
+  @Test
+  void clientOfAnotherDatabase_isNoSignOfAFlush() throws Exception {
+    var _ = startAndHold();
+    LockClient remote = redis.connect(redis.server.uri() + "/1?local=false", "remote");
+
+    assertThatThrownBy(() -> remote.lock("n").tryLock())
+        .isInstanceOf(StoreUnavailableException.class)
+        .hasMessageContaining("awaits any clients from before the server started");
+  }
+
+  @Test
+  void firstStartOnLoopback_grantsWithinThreeSeconds_alsoAfterARestartWithoutSessions()
+      throws Exception {
+    try (RedisServer server = RedisServer.builder().firstStart().start()) {
+      for (int start = 0; start < 2; start++) {
+        // The server has started by now.
+        long startedMillis = System.currentTimeMillis();
+        try (LockClient client = LockClient.connect(server.uri());
+            RawRedis raw = server.raw()) {
+          assertThat(client.countDownLatch("opens a session").trySetCount(1)).isEqualTo(start == 0);
+          if (raw.command("HGET", "{hf:0}:s", "@") instanceof String pause) {
+            assertThat(Long.parseLong(pause.split(" ", -1)[2])).isLessThan(startedMillis + 3_000);
+          }
+          client.lock("n").acquire(ZERO).close();
+        }
+        server.restartWithData();
+      }
+    }
+  }
+}
