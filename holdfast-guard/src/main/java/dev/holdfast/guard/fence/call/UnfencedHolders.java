@@ -1,5 +1,7 @@
 package dev.holdfast.guard.fence.call;
 
+import static java.util.stream.Collectors.partitioningBy;
+
 import dev.holdfast.guard.fence.lease.DatabaseLock;
 import dev.holdfast.guard.fence.lease.DatabaseLock.Wait;
 import dev.holdfast.guard.fence.lease.LeaseKey;
@@ -11,6 +13,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Orders a fenced call's commits with those of unfenced holders of the same names. They store no
@@ -72,9 +75,12 @@ public final class UnfencedHolders {
         if (isInBatch || claims.isEmpty() || !(seesEnd || lock.endsWithTransaction())) {
           return;
         }
-        // If another of the thread's transactions has the lock, that keeps the next holder waiting.
-        if (!lock.take(keys(claims), own.isEmpty() ? call.maxWait : Duration.ZERO)
-            && own.isEmpty()) {
+        // If another of the thread's transactions has a key, that keeps the next holder waiting.
+        Map<Boolean, List<LeaseKey>> byOwn =
+            keys(claims).stream()
+                .collect(partitioningBy(key -> own.stream().anyMatch(it -> it.hasKeyOf(key))));
+        var _ = lock.take(byOwn.getOrDefault(true, List.of()), Duration.ZERO);
+        if (!lock.take(byOwn.getOrDefault(false, List.of()), call.maxWait)) {
           throw call.rejectAsTimedOut(BUSY);
         }
       }

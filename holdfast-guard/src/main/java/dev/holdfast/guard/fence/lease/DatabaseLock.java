@@ -98,6 +98,16 @@ public final class DatabaseLock {
     return session != 0;
   }
 
+  /** Whether the session keeps another from taking the key of an exclusive lease. */
+  public boolean hasKeyOf(LeaseKey lease) {
+    mutex.lock();
+    try {
+      return held.contains(lease.value());
+    } finally {
+      mutex.unlock();
+    }
+  }
+
   /**
    * Waits until no earlier holder of the leases can commit here, unless that is already known.
    *

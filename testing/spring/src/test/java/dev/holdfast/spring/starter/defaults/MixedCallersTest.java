@@ -1,7 +1,10 @@
 package dev.holdfast.spring.starter.defaults;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -11,6 +14,10 @@ import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.starter.getlock.Shop;
 import dev.holdfast.spring.starter.getlock.Shop.Access;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -211,6 +218,37 @@ class MixedCallersTest {
       }
 
       assertThat(List.of(shop.stored(id), shop.stored(log))).containsOnly(1);
+    }
+
+    /** An earlier holder takes the key for its commit after the fenced call has begun. */
+    @Test
+    void fencedCommit_needsItsOwnKey_althoughItsThreadHasThatOfAnotherLock() throws Exception {
+      assumeTrue(url.matches("jdbc:(mysql|mariadb).*"), "only GET_LOCK is exclusive");
+      String id = shop.newProduct();
+      String log = shop.newProduct();
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(("\n" + id).getBytes(UTF_8));
+      String take =
+          "SELECT GET_LOCK('holdfast:%d', 0)".formatted(ByteBuffer.wrap(hash).getLong() >>> 1);
+      var cooldown = fenced.holdfast.getLock(log);
+
+      assertThat(cooldown.tryLock(0, 60, TimeUnit.SECONDS)).isTrue();
+      try (Connection connection = DriverManager.getConnection(url)) {
+        var earlierHolder = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
+        Runnable sale =
+            () -> {
+              assertThat(earlierHolder.queryForObject(take, Integer.class)).isOne();
+              fenced.sell(id);
+            };
+        fenced.transaction(() -> {
+          jdbc(fenced).update(WRITE, 1, log);
+          assertThatThrownBy(() -> fenced.requiresNew(() -> fenced.withLock(id, sale::run)))
+              .hasMessageContaining("another holder's transaction has the database's lock");
+        });
+      } finally {
+        cooldown.unlock();
+      }
+
+      assertThat(shop.stored(id)).isZero();
     }
 
     @Test
