@@ -172,6 +172,7 @@ class LossyPromotionTest {
   }
 
   @OnEachDialect
+  @Tag("full")
   void holderThatStaysCutOff_isReplacedOnlyAfterItsLongerTtl(StoreFixture given) throws Exception {
     start(given);
     LockClient holder = connect(route().port(), "&ttl=9s&longestTtl=1s");
@@ -188,6 +189,7 @@ class LossyPromotionTest {
 
   /** It stands for a client of release 0.9.0, which knows no pause. */
   @OnEachDialect
+  @Tag("full")
   void lockThatAnotherClientHasHeldMeanwhile_isNotReclaimed(StoreFixture given) throws Exception {
     start(given);
     TcpProxy own = route();
@@ -217,8 +219,30 @@ class LossyPromotionTest {
     assertThat(lease.isHeld()).isTrue();
   }
 
+  /** Unlike a timeline of PostgreSQL, its lineage is the same as before. */
+  @Test
+  @Tag("full")
+  void failbackToAFormerPrimaryThatHasMissedEverything_pausesAgain() throws Exception {
+    try (StoreFixture mariadb = new StoreFixture(DatabaseProgram.MARIADB)) {
+      start(mariadb);
+      LockClient holder = connect(address.port(), SHORT);
+      var _ = hold(holder, "early", 1);
+      stopReplication();
+      promote();
+      List<Lease> leases = hold(holder, "late", 1);
+      LockClient rival = connect(address.port(), SHORT);
+      rival.lock("other").acquire(WAIT).close();
+      primary.restart();
+      replica.server().crash();
+      address.redirect(primary.port());
+
+      assertKept(leases, rival);
+    }
+  }
+
   /** As on Aurora, which has no WAL files. */
   @Test
+  @Tag("full")
   void userWhoCannotReadTheTimeline_locks_isWarned_andCausesNoPause() throws Exception {
     try (StoreFixture postgres = new StoreFixture(DatabaseProgram.POSTGRESQL)) {
       start(postgres);

@@ -53,7 +53,8 @@ public final class PauseReport {
     }
     LOGGER.log(
         Level.WARNING,
-        "{0}. If replication is synchronous, longestTtl=0s in the address turns the pause off",
+        "{0}. If replication is synchronous, longestTtl=0s in the address (in Spring Boot,"
+            + " holdfast.jdbc.longest-ttl=0) turns the pause off",
         describe());
     Runnable next =
         () -> {

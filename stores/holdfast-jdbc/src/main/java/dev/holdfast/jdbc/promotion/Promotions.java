@@ -1,5 +1,7 @@
 package dev.holdfast.jdbc.promotion;
 
+import static java.util.Comparator.naturalOrder;
+
 import dev.holdfast.jdbc.table.PrimaryRows;
 import dev.holdfast.jdbc.table.PrimaryRows.Reading;
 import dev.holdfast.jdbc.table.SessionTable;
@@ -10,6 +12,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -65,7 +68,8 @@ public final class Promotions {
     if (!longestTtl.isZero() && found.hasLineage()) {
       found = recordLineage(tables, found, before, newTtl);
     }
-    Primary checked = new Primary(found.server(), found.lineage(), found.pauseEnd());
+    String record = found.lineages().keySet().stream().max(naturalOrder()).orElse("");
+    Primary checked = new Primary(found.server(), found.lineage(), record, found.pauseEnd());
     boolean paused = checked.isPausedAt(found.clock());
     if (paused && checked.server() != before.server()) {
       restoreOwnSessions(tables);
@@ -79,12 +83,16 @@ public final class Promotions {
   private Reading recordLineage(Tables tables, Reading found, Primary before, Duration newTtl)
       throws SQLException {
     PrimaryRows rows = tables.primaryRows();
+    boolean knewAnother = !before.equals(Primary.UNCHECKED) && before.lineage() != found.lineage();
+    // After a failback, a former primary that has missed everything still has its earlier record.
     List<String> outdated =
-        found.lineages().keySet().stream()
-            .filter(id -> !Long.valueOf(found.lineage()).equals(found.lineages().get(id)))
+        found.lineages().entrySet().stream()
+            .filter(row ->
+                row.getValue() != found.lineage()
+                    || (knewAnother && row.getKey().compareTo(before.record()) < 0))
+            .map(Map.Entry::getKey)
             .toList();
     // A standby that lags enough lacks even the first record of its primary.
-    boolean knewAnother = !before.equals(Primary.UNCHECKED) && before.lineage() != found.lineage();
     boolean promoted = !outdated.isEmpty() || (found.lineages().isEmpty() && knewAnother);
     if (promoted) {
       Duration ttl =
@@ -99,13 +107,14 @@ public final class Promotions {
       // A live session looks expired on a standby that lacks its renewals.
       tables.sessions().extendAll(ttl);
     }
-    if (outdated.size() == found.lineages().size()) {
-      rows.insertLineage(found.lineage());
+    boolean unrecorded = outdated.size() == found.lineages().size();
+    if (unrecorded) {
+      rows.insertLineage(found.lineage(), found.clock());
     }
     for (String id : outdated) {
       var _ = tables.sessions().delete(id);
     }
-    return promoted ? rows.read() : found;
+    return promoted || unrecorded ? rows.read() : found;
   }
 
   /** No grant can have relied on their absence, because the server has made none. */

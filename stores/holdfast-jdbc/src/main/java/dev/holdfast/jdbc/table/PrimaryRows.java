@@ -90,7 +90,7 @@ public final class PrimaryRows {
     Map<String, Long> lineages = new HashMap<>();
     long pauseEnd = 0;
     for (Result row : results) {
-      if (row.id().startsWith(PRIMARY)) {
+      if (row.id().startsWith(PRIMARY) && row.expires() >= NEVER) {
         lineages.put(row.id(), row.expires() - NEVER);
       } else if (row.id().startsWith(PAUSE)) {
         pauseEnd = Math.max(pauseEnd, row.expires());
@@ -113,8 +113,9 @@ public final class PrimaryRows {
         row.getLong(6));
   }
 
-  public void insertLineage(long lineage) throws SQLException {
-    tables.sessions().insert(newId(PRIMARY), "?", NEVER + lineage);
+  /** The row's id begins with the time, so that later records sort last. */
+  public void insertLineage(long lineage, long clock) throws SQLException {
+    tables.sessions().insert(newId(PRIMARY + clock + ":"), "?", NEVER + lineage);
   }
 
   /** The row expires when the pause ends, and is then deleted like a session. */

@@ -61,14 +61,17 @@ public final class SessionTable {
     return clientId + "-" + number + "-" + ttl.plusNanos(999_999).toMillis();
   }
 
-  /** Returns zero for the ids of release 0.9.0, and for rows that are not sessions. */
+  /** Returns zero for the ids of release 0.9.0. */
   public static Duration ttlOf(String id) {
     Matcher ttl = ID_WITH_TTL.matcher(id);
     return ttl.matches() ? Duration.ofMillis(Long.parseLong(ttl.group(1))) : Duration.ZERO;
   }
 
+  /** Lists the sessions, including expired ones. Only their ids have a hyphen. */
   public List<String> ids() throws SQLException {
-    return sql.query("SELECT id FROM " + table, row -> new String(row.getBytes(1), UTF_8));
+    return sql.query("SELECT id FROM " + table, row -> new String(row.getBytes(1), UTF_8)).stream()
+        .filter(id -> id.contains("-"))
+        .toList();
   }
 
   /** Makes all sessions last at least this long, including those that have expired. */

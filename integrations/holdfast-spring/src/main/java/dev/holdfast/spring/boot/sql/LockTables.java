@@ -1,11 +1,8 @@
 package dev.holdfast.spring.boot.sql;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.holdfast.ClientStatus;
 import dev.holdfast.LockClient;
 import dev.holdfast.jdbc.table.Dialect;
-import dev.holdfast.jdbc.table.SessionTable;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.jdbc.table.SqlFunction;
 import dev.holdfast.jdbc.table.TableNames;
@@ -222,8 +219,7 @@ final class LockTables {
   private boolean isInUse(Connection connection) throws SQLException {
     Tables tables = tables(connection);
     tables.requireWritable();
-    Set<String> others = sessions(tables);
-    others.remove(SessionTable.FLOOR_ID);
+    Set<String> others = new HashSet<>(tables.sessions().ids());
     tables.sessions().expired(Integer.MAX_VALUE).forEach(others::remove);
     ClientStatus status = status();
     status.sessions().forEach(own -> others.remove(own.id()));
@@ -232,7 +228,7 @@ final class LockTables {
 
   private boolean showsOwnSession(Connection connection) throws SQLException {
     try {
-      Set<String> sessions = sessions(tables(connection));
+      List<String> sessions = tables(connection).sessions().ids();
       return status().sessions().stream().anyMatch(own -> sessions.contains(own.id()));
     } catch (SQLException error) {
       if (SqlDialect.isAccessError(error)) {
@@ -244,11 +240,6 @@ final class LockTables {
 
   private Tables tables(Connection connection) throws SQLException {
     return new Tables(new Sql(connection), Dialect.of(connection), new TableNames(prefix));
-  }
-
-  private static Set<String> sessions(Tables tables) throws SQLException {
-    String query = "SELECT id FROM " + tables.names().session();
-    return new HashSet<>(tables.sql().query(query, row -> new String(row.getBytes(1), UTF_8)));
   }
 
   private ClientStatus status() {
