@@ -11,10 +11,14 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockView;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisServer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -140,6 +144,55 @@ class DefaultSettingsTest {
     }
   }
 
+  /** To Redis, a holder in a long GC pause looks like one whose packets are delayed. */
+  @Test
+  void flush_awaitsAConnectedHolderThatIsStalled() throws Exception {
+    List<Lease> leases = startAndHold();
+    LockClient rival = redis.rival();
+    redis.proxy.delay(Direction.TO_CLIENT, ofSeconds(5));
+    redis.command("FLUSHALL");
+    var requests = requestAll(rival, leases);
+    await().until(redis::isPaused);
+
+    assertNoneGranted(requests);
+    redis.proxy.delay(Direction.TO_CLIENT, ZERO);
+    TestClients.assertCanLock(rival);
+    assertStored(leases, rival);
+  }
+
+  /** The first shard to notice the flush begins the pauses of the others, without a session. */
+  @Test
+  void flushOfALocalCluster_keepsTheLocksOfEveryShard() throws Exception {
+    try (RedisCluster cluster = RedisCluster.builder().replicas(0).start();
+        LockClient holder = LockClient.connect(cluster.uri())) {
+      List<Lease> leases = new ArrayList<>();
+      for (int i = 0; i < 40; i++) {
+        leases.add(holder.lock("n" + i).acquire(WAIT_TIMEOUT));
+      }
+      cluster.primaries().forEach(primary -> TestClients.command(primary, "FLUSHALL"));
+
+      TestClients.assertCanLock(holder);
+
+      await().untilAsserted(() -> assertStored(leases, holder));
+      leases.forEach(Lease::close);
+    }
+  }
+
+  @Test
+  void clientThatClosesDuringItsRecoveryFromAFlush_isNotAwaited() throws Exception {
+    startAndHold().forEach(Lease::close);
+    for (int round = 0; round < 12; round++) {
+      LockClient leaver = redis.rival();
+      TestClients.assertCanLock(leaver);
+      redis.command("FLUSHALL");
+      CompletableFuture<Lease> next = redis.holder.lock("n").acquireAsync(ofSeconds(10));
+      LockSupport.parkNanos(round * 500_000L);
+      leaver.close();
+
+      next.get().close();
+    }
+  }
+
   /** As in a test suite that flushes before each test. */
   @Test
   void onlyClientOfALocalServer_continuesAtOnceAfterEachFlush() throws Exception {
@@ -152,7 +205,8 @@ class DefaultSettingsTest {
       assertThat(redis.holder.countDownLatch("latch").trySetCount(1)).isTrue();
       await().atMost(ofSeconds(2)).until(() -> !redis.isPaused());
     }
-    assertThat((List<?>) redis.command("PUBSUB", "CHANNELS")).hasSize(2);
+    // The session's channel, the common one, and that of the last recovery.
+    await().until(() -> ((List<?>) redis.command("PUBSUB", "CHANNELS")).size() == 3);
   }
 
   @Test

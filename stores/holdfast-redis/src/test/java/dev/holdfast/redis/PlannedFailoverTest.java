@@ -145,8 +145,8 @@ class PlannedFailoverTest {
   void grantsThatTheFormerPrimarySends_areNotAccepted() throws Exception {
     RedisServer former = group.primary();
     List<RedisServer> replicas = group.replicas();
-    try (LockClient direct = LockClient.connect(former.uri());
-        LockClient client = LockClient.connect(group.uri())) {
+    try (LockClient direct = LockClient.connect(former.uri() + "?longestTtl=0s");
+        LockClient client = LockClient.connect(group.uri() + "?longestTtl=0s")) {
       Lease held = direct.lock("handoff").acquire(WAIT);
       CompletableFuture<Lease> waiter = client.lock("handoff").acquireAsync(WAIT);
       awaitWaiter(former);

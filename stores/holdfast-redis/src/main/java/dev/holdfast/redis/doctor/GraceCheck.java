@@ -38,7 +38,7 @@ final class GraceCheck {
                     check.problem(
                         Status.WARNING,
                         GracePeriod.describe(running),
-                        "No lock is granted while holders reclaim their leases after a start or failover.",
+                        "No lock is granted while holders reclaim their leases after a start, flush or failover.",
                         "Wait; the pause ends by itself."))
                 .toList())
         .exceptionally(failure -> List.of());

@@ -35,6 +35,9 @@ public final class CrashDetector {
   // Written by the thread that ends a connection, before the next attempt is scheduled.
   private volatile long disconnectedNanos;
 
+  // Written by the thread that attaches a session.
+  private volatile long epochWithSession;
+
   /**
    * The server process that the shard is connected to.
    *
@@ -65,6 +68,11 @@ public final class CrashDetector {
     });
   }
 
+  /** A later recovery on this connection can only follow a flush. */
+  public void onSessionAttached(ShardConnection connection) {
+    epochWithSession = connection.epoch();
+  }
+
   public void onDisconnected() {
     disconnectedNanos = time.nanos();
   }
@@ -85,23 +93,25 @@ public final class CrashDetector {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     Seen last = seenAt(connection);
-    boolean subscribed = connection.subscriptions().contains(commonChannel);
+    boolean inUse = connection.epoch() == epochWithSession;
     return currentInfo(connection)
         .thenApply(server ->
             Optional.of(
                 new CrashCheck(
-                    server,
+                    server.reportsStart() ? Optional.of(server.startMillis()) : Optional.empty(),
+                    server.reportsIdentity() ? server.identity() : " ",
+                    server.wasPromoted(),
+                    server.followedStream(),
                     predecessor,
                     Collections.max(
                         List.of(
                             options.longestTtl(), ttl, Objects.requireNonNull(longerTtl.get()))),
-                    // A subscriber has had a session on this server, and has told it already.
-                    last.knewEarlier() && !subscribed
+                    // An earlier session on this connection has told the server already.
+                    last.knewEarlier() && !inUse
                         ? Optional.of(Duration.ofNanos(time.nanos() - last.leftNanos()))
                         : Optional.empty(),
                     options.isLocal(connection.node().isLoopback()),
-                    commonChannel,
-                    subscribed)));
+                    commonChannel)));
   }
 
   private Seen seenAt(ShardConnection connection) {
@@ -127,7 +137,7 @@ public final class CrashDetector {
   public boolean oldPrimaryMayRun(ShardConnection connection) {
     if (!options.reclaims()
         || !connection.reportsIdentity()
-        || connection.subscriptions().contains(commonChannel)) {
+        || connection.epoch() == epochWithSession) {
       return false;
     }
     Seen last = seenAt(connection);

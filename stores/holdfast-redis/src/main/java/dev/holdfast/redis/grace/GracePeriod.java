@@ -52,10 +52,11 @@ public final class GracePeriod {
   private static final String AWAITED = "refused grace";
 
   private static final String PAUSED =
-      "grants no locks while holders reclaim their leases after a start or failover";
+      "grants no locks while holders reclaim their leases after a start, flush or failover";
 
   private static final String HOW_TO_AVOID =
-      ". In development and tests, longestTtl=0s in the address turns the pause off";
+      ". In development and tests, longestTtl=0s in the address (in Spring Boot,"
+          + " holdfast.redis.longest-ttl=0) turns the pause off";
 
   private final ShardKeys keys;
   private final RedisOptions options;
@@ -79,6 +80,9 @@ public final class GracePeriod {
 
     /** Returns their ids, or empty if one of them still has to recover on this connection. */
     Optional<List<String>> attachedTo(ShardConnection connection);
+
+    /** Joins the channel. The pause lasts while the common channel has more subscribers. */
+    void onRecoveredFromFlush(ShardConnection connection, String channel);
 
     /** Called whenever locks are granted again. */
     void retryRequests();
@@ -113,7 +117,10 @@ public final class GracePeriod {
                     ", ", "the pause ends in " + time + " at the latest, and awaits ", ""));
   }
 
-  public static String describeClient(String description) {
+  private static String describeClient(String description) {
+    if (Pause.recoveryChannel(description).isPresent()) {
+      return "clients that were connected when the data was flushed";
+    }
     Party client = ClientDescriptionCodec.parse(description, "");
     return description.isEmpty()
         ? "any clients from before the server started"
@@ -164,8 +171,15 @@ public final class GracePeriod {
 
   /** A call on a former primary's connection makes the client look for the new one. */
   public void onMessage(String message) {
+    if (message.equals(AWAITED)) {
+      onAwaited();
+    }
+  }
+
+  /** Starts waiting. After a flush, even a client without a session is awaited. */
+  public void onAwaited() {
     ShardConnection connection = latestConnection;
-    if (connection != null && message.equals(AWAITED)) {
+    if (connection != null) {
       awaitEnd(connection);
     }
   }
@@ -207,10 +221,12 @@ public final class GracePeriod {
   /** Whether a new primary would await a session that is recovering, or whose end is unreported. */
   public boolean awaitsClient() {
     ShardConnection connection = latestConnection;
-    // A server without replicas can only restart, and no report shortens that pause.
+    // A lost server without replicas can only restart, and no report shortens that pause.
     return connection != null
         && options.reclaims()
-        && (options.topology() != Topology.SINGLE || connection.node().serverInfo().isReplicated())
+        && (options.topology() != Topology.SINGLE
+            || connection.node().serverInfo().isReplicated()
+            || !connection.isDown())
         && (!unreported.isEmpty() || sessions.attachedTo(connection).isEmpty());
   }
 
@@ -247,6 +263,12 @@ public final class GracePeriod {
     return SessionScripts.awaitGrace(connection, keys, attached.orElse(List.of()), ended)
         .thenApply(pause -> {
           ended.forEach(unreported::remove);
+          if (attached.isPresent()) {
+            pause.stream()
+                .flatMap(it -> it.awaited().stream())
+                .flatMap(description -> Pause.recoveryChannel(description).stream())
+                .forEach(channel -> sessions.onRecoveredFromFlush(connection, channel));
+          }
           return pause;
         });
   }

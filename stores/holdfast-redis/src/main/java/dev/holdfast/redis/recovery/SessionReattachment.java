@@ -127,7 +127,7 @@ public final class SessionReattachment {
               () -> switchToNewSession(recovering, newId),
               () -> {
                 shard.sessionsByChannel.remove(newChannel);
-                closeIfSessionEnded(attaching.connection(), newId);
+                closeIfSessionEnded(recovering, newId);
               },
               attaching.allIds(),
               sentNanos,
@@ -151,7 +151,7 @@ public final class SessionReattachment {
     var events = session.events();
     events.execute(() -> {
       if (transition.getAsBoolean()) {
-        shard.listenForFlush(session.state().connection());
+        shard.onSessionAttached(session.state().connection());
         session.renewalSlack().onReattached(renewedNanos);
         events.deliverNow(listener -> listener.onAttached(renewedNanos, serverChanged, lostGrants));
         reportReclaimed();
@@ -189,10 +189,13 @@ public final class SessionReattachment {
    * connection superseded the recovery instead, the new session stays open: the next recovery moves
    * the requests out of it, and closing it would release held locks.
    */
-  private void closeIfSessionEnded(ShardConnection connection, String newId) {
+  private void closeIfSessionEnded(SessionState recovering, String newId) {
     if (!session.state().isEnded()) {
       return;
     }
+    // The recovery may have put them on the roster after their first report.
+    shard.grace.onSessionsEnded(recovering.allIds(), /* closed= */ false);
+    ShardConnection connection = recovering.connection();
     SessionScripts.close(connection, shard.keys, connection.sessionIdentity(newId), "")
         .whenComplete((reply, failure) -> {
           if (failure != null) {

@@ -5,7 +5,6 @@ import static dev.holdfast.redis.script.ScriptResult.run;
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.script.ScriptResult.Status;
-import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import java.time.Duration;
@@ -54,35 +53,37 @@ public final class SessionScripts {
   /**
    * What lets {@code open-session} detect a crash.
    *
-   * @param server what the server reports
+   * @param startMillis a time on the server's clock shortly before its process started, if known
+   * @param history the server's run id and replication id; a space if it hides them
+   * @param followed the replication id of the primary that this process has followed; empty if none
    * @param predecessor the session that the new one replaces; empty if none
    * @param longestTtl the longest session TTL that the client knows of
    * @param sinceEarlierServer how long ago the client left another server process, if it knew one
    * @param local whether the server is probably used for development or tests
    * @param commonChannel the channel that announces a flush
-   * @param subscribed whether the client listens on it
    */
   public record CrashCheck(
-      ServerInfo server,
+      Optional<Long> startMillis,
+      String history,
+      boolean promoted,
+      String followed,
       String predecessor,
       Duration longestTtl,
       Optional<Duration> sinceEarlierServer,
       boolean local,
-      String commonChannel,
-      boolean subscribed) {
+      String commonChannel) {
 
     private List<Object> arguments() {
       return List.of(
-          server.reportsStart() ? server.startMillis() : "",
+          startMillis.map(String::valueOf).orElse(""),
           predecessor,
           LeaseMillis.of(longestTtl),
-          server.reportsIdentity() ? server.identity() : " ",
-          server.wasPromoted(),
-          server.followedStream(),
+          history,
+          promoted,
+          followed,
           sinceEarlierServer.map(since -> Long.toString(since.toMillis())).orElse(""),
           local,
-          commonChannel,
-          subscribed);
+          commonChannel);
     }
   }
 
@@ -92,7 +93,13 @@ public final class SessionScripts {
    * @param remaining how long it lasts at most
    * @param awaited the descriptions of up to 10 clients; an empty one stands for forgotten clients
    */
-  public record Pause(Duration remaining, List<String> awaited) {}
+  public record Pause(Duration remaining, List<String> awaited) {
+
+    /** Returns the channel of recovered clients, if the description stands for all others. */
+    public static Optional<String> recoveryChannel(String description) {
+      return description.startsWith("~") ? Optional.of(description.substring(1)) : Optional.empty();
+    }
+  }
 
   /** The session id was used before. */
   public record IdInUse() implements OpenReply {}

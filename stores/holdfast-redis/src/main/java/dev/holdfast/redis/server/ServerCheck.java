@@ -110,7 +110,11 @@ public final class ServerCheck {
         ? options.refusesEvictingServer()
         : options.eviction() == Eviction.REFUSE) {
       throw errors.refused(
-          "it " + risk + ", or accept that risk with eviction=ignore in the address", "", null);
+          "it "
+              + risk
+              + ", or accept that risk with eviction=ignore in the address (in Spring Boot, holdfast.redis.eviction=ignore)",
+          "",
+          null);
     }
     return options.eviction() == Eviction.IGNORE
         ? Optional.empty()

@@ -69,7 +69,8 @@ public final class SessionOpener {
       ShardContext shard, ShardConnection connection, String id, SessionScripts.Opened opened) {
     ShardState state = opened.state();
     boolean ordinary = state == ShardState.OPENED || state == ShardState.SWEEP;
-    if (state == ShardState.SWEEP) {
+    // The reply FIRST does not say whether a sweep is due.
+    if (state == ShardState.SWEEP || (state == ShardState.FIRST && !id.equals(NO_SESSION))) {
       shard.sweeper.start(connection);
     } else if (!ordinary && state != ShardState.FIRST) {
       shard.grace.awaitEnd(connection);

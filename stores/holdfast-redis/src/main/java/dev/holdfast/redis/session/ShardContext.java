@@ -4,6 +4,7 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.admin.ShardAdmin;
 import dev.holdfast.redis.admin.ShardSweeper;
 import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.connection.ShardSubscriptions;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.grace.CrashDetector;
 import dev.holdfast.redis.grace.GracePeriod;
@@ -20,7 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration and state that the sessions of a shard (a partition of the store) share.
@@ -88,6 +91,10 @@ public final class ShardContext {
   }
 
   private final class LiveSessions implements GracePeriod.Sessions {
+
+    /** The one that was joined after the last flush. */
+    private final AtomicReference<@Nullable String> recoveryChannel = new AtomicReference<>();
+
     @Override
     public Optional<List<String>> attachedTo(ShardConnection connection) {
       List<SessionState> live =
@@ -103,6 +110,19 @@ public final class ShardContext {
     }
 
     @Override
+    public void onRecoveredFromFlush(ShardConnection connection, String channel) {
+      ShardSubscriptions subscriptions = connection.subscriptions();
+      // Any other client would be counted in place of one that is awaited.
+      if (subscriptions.contains(commonChannel) && !subscriptions.contains(channel)) {
+        String earlier = recoveryChannel.getAndSet(channel);
+        if (earlier != null && subscriptions.contains(earlier)) {
+          subscriptions.unsubscribe(earlier);
+        }
+        var _ = subscriptions.subscribeOrDefer(channel, () -> {});
+      }
+    }
+
+    @Override
     public void retryRequests() {
       sessionsByChannel.values().forEach(session -> session.subscription().retryRequests());
     }
@@ -115,12 +135,10 @@ public final class ShardContext {
         : CompletableFuture.completedFuture(null);
   }
 
-  /**
-   * Subscribes to the channel that announces a flush. To be called only once the server has a
-   * session of this client: subscribers without any data are the proof of a flush. A client that
-   * misses the message finds out with its next call.
-   */
-  public void listenForFlush(ShardConnection connection) {
+  /** To be called once the server has a session of this client. */
+  public void onSessionAttached(ShardConnection connection) {
+    crashDetector.onSessionAttached(connection);
+    // Subscribers without any data are the proof of a flush, so this cannot happen earlier.
     if (reclaims && !connection.subscriptions().contains(commonChannel)) {
       var _ = connection.subscriptions().subscribeOrDefer(commonChannel, () -> {});
     }

@@ -180,7 +180,7 @@ public final class RedisShard {
         .handle((confirmed, failure) -> {
           if (failure == null
               && session.compareAndSetState(opening, opening.withPhase(Phase.ATTACHED))) {
-            shardContext.listenForFlush(connection);
+            shardContext.onSessionAttached(connection);
             return session;
           }
           shardContext.sessionsByChannel.remove(channel);
@@ -233,6 +233,7 @@ public final class RedisShard {
     public void onMessage(String channel, String message) {
       if (channel.equals(shardContext.commonChannel)) {
         shardContext.sessionsByChannel.values().forEach(session -> session.onFlushed(session.id()));
+        shardContext.grace.onAwaited();
         return;
       }
       shardContext.closedSessionCleanup.observe(message);

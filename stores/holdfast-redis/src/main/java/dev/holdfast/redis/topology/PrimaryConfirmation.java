@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
@@ -73,7 +74,8 @@ public final class PrimaryConfirmation {
                     .forServer(server)
                     .unavailable(
                         "may have been replaced: neither a majority of the sentinels nor all its"
-                            + " replicas confirm that it is the primary",
+                            + " replicas confirm that it is the primary. If most sentinels are up, list"
+                            + " them all in the address, or allow SENTINEL CKQUORUM",
                         "",
                         null));
           }
@@ -82,29 +84,37 @@ public final class PrimaryConfirmation {
   }
 
   private CompletionStage<Boolean> askSentinels(Endpoint server) {
-    CompletableFuture<Boolean> majority = new CompletableFuture<>();
-    AtomicInteger confirming = new AtomicInteger();
+    CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
+    List<Vote> votes = new CopyOnWriteArrayList<>();
     AtomicInteger pending = new AtomicInteger(sentinels.size());
     for (Endpoint sentinel : sentinels) {
       query
           .vote(sentinel, server)
-          .thenApply(this::record)
-          .exceptionally(unreachable -> false)
-          .thenAccept(confirms -> {
-            if (confirms && confirming.incrementAndGet() > sentinels.size() / 2) {
-              majority.complete(true);
+          .whenComplete((vote, unreachable) -> {
+            if (vote != null) {
+              vote.replicas().ifPresent(count -> replicasKnownToSentinels = count);
+              votes.add(vote);
             }
-            if (pending.decrementAndGet() == 0) {
-              majority.complete(false);
+            boolean last = pending.decrementAndGet() == 0;
+            if (isMajority(votes)) {
+              confirmed.complete(true);
+            } else if (last) {
+              confirmed.complete(speaksForMajority(votes));
             }
           });
     }
-    return majority;
+    return confirmed;
   }
 
-  private boolean record(Vote vote) {
-    vote.replicas().ifPresent(count -> replicasKnownToSentinels = count);
-    return vote.confirms();
+  private boolean isMajority(List<Vote> votes) {
+    return votes.stream().filter(it -> it.namesServer() && it.hasQuorum().orElse(true)).count()
+        > sentinels.size() / 2;
+  }
+
+  /** A sentinel that reaches most of its peers learns of their failover within two seconds. */
+  private static boolean speaksForMajority(List<Vote> votes) {
+    return votes.stream().allMatch(Vote::namesServer)
+        && votes.stream().anyMatch(it -> it.hasQuorum().orElse(false));
   }
 
   private CompletionStage<Boolean> awaitReplicas(

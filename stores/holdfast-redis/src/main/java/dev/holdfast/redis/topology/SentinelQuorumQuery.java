@@ -104,41 +104,40 @@ public final class SentinelQuorumQuery {
   /**
    * What a sentinel says of a server.
    *
-   * @param confirms whether it names the server as the primary, and is not cut off from its peers
+   * @param namesServer whether it names the server as the primary
+   * @param hasQuorum whether it reaches most of its peers; empty if it does not say
    * @param replicas how many replicas it knows, including dead ones; empty if it does not say
    */
-  record Vote(boolean confirms, OptionalInt replicas) {}
+  record Vote(boolean namesServer, Optional<Boolean> hasQuorum, OptionalInt replicas) {}
 
-  /**
-   * Asks one sentinel. An address may list only those that are cut off with the primary, so each is
-   * also asked about its peers. A user who may not run {@code CKQUORUM} relies on the address.
-   */
+  /** Asks one sentinel. It is also asked about its peers, which the address may not list. */
   CompletionStage<Vote> vote(Endpoint sentinel, Endpoint server) {
     return queries.query(
         sentinel,
         Dialer.Role.SENTINEL,
-        commands -> {
-          CompletionStage<Boolean> hasQuorum =
-              commands
-                  .dispatch(
-                      CommandType.SENTINEL,
-                      new StatusOutput<>(TextCodec.INSTANCE),
-                      arguments("CKQUORUM"))
-                  .toCompletableFuture()
-                  .handle((ok, failure) ->
-                      failure == null
-                          || RedisErrors.serverError(failure)
-                              .filter(error -> !error.startsWith("NOQUORUM"))
-                              .isPresent());
-          return querySentinel(commands)
-              .thenCombine(
-                  hasQuorum,
-                  (reply, quorum) ->
-                      reply
-                          .map(known ->
-                              new Vote(quorum && known.primary().equals(server), known.replicas()))
-                          .orElse(new Vote(false, OptionalInt.empty())));
-        });
+        commands ->
+            checkQuorum(commands)
+                .thenCombine(
+                    querySentinel(commands),
+                    (quorum, reply) ->
+                        new Vote(
+                            reply.filter(known -> known.primary().equals(server)).isPresent(),
+                            quorum,
+                            reply.map(SentinelReply::replicas).orElse(OptionalInt.empty()))));
+  }
+
+  private CompletionStage<Optional<Boolean>> checkQuorum(
+      RedisAsyncCommands<String, String> sentinel) {
+    return sentinel
+        .dispatch(
+            CommandType.SENTINEL, new StatusOutput<>(TextCodec.INSTANCE), arguments("CKQUORUM"))
+        .toCompletableFuture()
+        .handle((ok, failure) ->
+            failure == null
+                ? Optional.of(true)
+                : RedisErrors.serverError(failure)
+                    .filter(error -> error.startsWith("NOQUORUM"))
+                    .map(error -> false));
   }
 
   private void decide(Replies replies, CompletableFuture<Endpoint> result) {

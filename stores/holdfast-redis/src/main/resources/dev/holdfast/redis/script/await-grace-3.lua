@@ -11,7 +11,8 @@ Further ones          up to 100 sessions whose leases were reclaimed, or are kno
 Returns 'over'                 locks are granted
         'paused MILLISECONDS'  for so long at most. Then, each after a line feed, the descriptions
                                of up to 10 awaited clients; an empty one stands for clients that the
-                               server has forgotten
+                               server has forgotten, and ~CHANNEL for those that have yet to
+                               recover from a flush and join that channel
 
 Complexity  O(n) with n reported sessions
 Tested by   AwaitGraceScriptTest
@@ -30,8 +31,10 @@ if #ended > 0 then
 end
 -- The roster lists the sessions that the grace period awaits, and an attached session has arrived.
 -- The roster still has such a session if it attached before the period began.
+local recovered = true
 for id in string.gmatch(attached, '%S+') do
   redis.call('HDEL', roster, id)
+  recovered = recovered and redis.call('HGET', sessions, id)
 end
 
 local shard = readShard(sessions, '')
@@ -47,9 +50,21 @@ if excess > 0 then
   writePause(shard, from, ends, longest)
 end
 
-local awaited, sample = {}, redis.call('HRANDFIELD', roster, 11, 'WITHVALUES')
+-- Where PUBSUB is forbidden there is no count, and nobody is awaited.
+local function countSubscribers(channel)
+  return redis.pcall('PUBSUB', 'NUMSUB', channel)[2] or 0
+end
+
+local awaited, channel = {}, redis.call('HGET', roster, RECOVERED_FIELD)
+if channel and countSubscribers(string.match(channel, '(.*):')) > countSubscribers(channel) then
+  -- A caller joins the channel when it reads this, so it must first have noticed the flush.
+  awaited[1] = recovered and '\n' .. RECOVERED_FIELD .. channel or '\n'
+elseif channel then
+  redis.call('HDEL', roster, RECOVERED_FIELD)
+end
+local sample = redis.call('HRANDFIELD', roster, 12, 'WITHVALUES')
 for i = 1, #sample, 2 do
-  if sample[i] ~= HISTORY_FIELD and #awaited < 10 then
+  if sample[i] ~= HISTORY_FIELD and sample[i] ~= RECOVERED_FIELD and #awaited < 10 then
     awaited[#awaited + 1] = '\n' .. sample[i + 1]
   end
 end

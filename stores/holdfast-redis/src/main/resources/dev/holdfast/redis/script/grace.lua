@@ -13,8 +13,8 @@ local MARK_FIELD = '^'
 -- In the session table: the last sequence.
 local COUNTER_FIELD = '#'
 
--- In the session table: DEADLINE TTL SESSION of the live session with the longest TTL. Every release
--- removes it like an expired session.
+-- In the session table: DEADLINE TTL SESSION of the live session with the longest TTL. Every
+-- release removes it like an expired session.
 local LONGEST_FIELD = '>'
 
 -- A deadline that never passes, so that older clients skip a field as an unexpired session.
@@ -30,8 +30,8 @@ local function readPause(shard)
 end
 
 local function writePause(shard, from, ends, longest)
-  shard.grace = table.concat({NEVER, timestamp(from), timestamp(ends), longest and integer(longest)},
-    ' ')
+  shard.grace = NEVER .. ' ' .. timestamp(from) .. ' ' .. timestamp(ends)
+    .. (longest and ' ' .. integer(longest) or '')
   redis.call('HSET', shard.sessions, PAUSE_FIELD, shard.grace)
 end
 

@@ -23,7 +23,6 @@ ARGV[12] followed     with that, the id of that stream if this process received 
 ARGV[13] left         with that, milliseconds since the client left an earlier server; '' if none
 ARGV[14] isLocal      with that, 'true' if the server is probably used for development or tests
 ARGV[15] common       with that, the channel of all clients of this shard and database
-ARGV[16] subscribed   with that, 'true' if the caller listens on it
 
 Returns 'opened MILLISECONDS'     it is open; the server's time
         'sweep MILLISECONDS'      the same, and an indexed record is due for the sweep
@@ -48,7 +47,7 @@ local session, epoch, seen = ARGV[1], ARGV[2], ARGV[3]
 local ttl, description, version = ARGV[4], ARGV[5], ARGV[6]
 local start, predecessor, longest = tonumber(ARGV[7]), ARGV[8], tonumber(ARGV[9])
 local history, promoted, followed = ARGV[10], ARGV[11], ARGV[12]
-local left, isLocal, common, subscribed = tonumber(ARGV[13]), ARGV[14], ARGV[15], ARGV[16]
+local left, isLocal, common = tonumber(ARGV[13]), ARGV[14], ARGV[15]
 local roster = unpack(KEYS, 4)
 
 local shard = readShard(sessions, session)
@@ -73,7 +72,7 @@ if roster then
   end
   local caller = {start = start, predecessor = predecessor, longest = longest, history = history,
     promoted = promoted == 'true', followed = followed, left = left, isLocal = isLocal == 'true',
-    common = common, subscribed = subscribed == 'true', hasLayout = stored}
+    common = common, hasLayout = stored}
   local known, unconfirmed = readHistory(roster)
   local new = isNewHistory(known, caller)
   if not new and not (unconfirmed and left) then

@@ -12,6 +12,10 @@ local UNCONFIRMED = '?'
 -- In the roster: stands for sessions that the server may have lost. Nobody can report them.
 local FORGOTTEN_FIELD = '*'
 
+-- In the roster after a flush: a channel that each client joins once it has recovered. Its name is
+-- the common channel, a colon and the time, so that it counts no recovery from an earlier flush.
+local RECOVERED_FIELD = '~'
+
 -- INFO has the uptime in seconds. The process started at most this long after the estimate `start`.
 local START_ERROR_MILLIS = 2000
 
@@ -75,7 +79,8 @@ local function mayHaveForgottenSessions(caller, known, newest, now, longest)
   -- A server of unknown age is trusted only with the data of clients that kept no history.
   local young = known
   if caller.start then
-    young = now - caller.start - START_ERROR_MILLIS < longest + OVERLAP_MILLIS + EXPIRY_MARGIN_MILLIS
+    local uptime = now - caller.start - START_ERROR_MILLIS
+    young = uptime < longest + OVERLAP_MILLIS + EXPIRY_MARGIN_MILLIS
   end
   -- A replica of the very primary that clients last used lags like any other, however young it is.
   -- A primary that had restarted would have another id.
@@ -88,9 +93,8 @@ end
 local function planAfterFlush(caller, now)
   local listeners = tonumber(redis.pcall('PUBLISH', caller.common, 'flushed')) or 0
   if listeners > 0 or caller.predecessor ~= '' and not caller.left then
-    -- Test suites flush before each test, and have nobody else to wait for.
-    local alone = caller.isLocal and listeners <= (caller.subscribed and 1 or 0)
-    return {from = alone and now or now + OVERLAP_MILLIS, since = now}
+    -- Test suites flush before each test, and have no disconnected holders to wait for.
+    return {from = caller.isLocal and now or now + OVERLAP_MILLIS, since = now, flushed = true}
   end
 end
 
@@ -136,7 +140,7 @@ local function awaitSessions(shard, descriptions, roster, entries)
   end
 end
 
--- Records the server, and pauses unless no lost lease can still be valid. Returns whether it paused.
+-- Records the server, and pauses if a lost lease can still be valid. Returns whether it paused.
 local function beginGracePeriod(shard, descriptions, roster, caller, known, replanning)
   local now, longest = math.ceil(shard.now), caller.longest
   local entries, newest = findRecentSessions(shard, descriptions)
@@ -145,13 +149,14 @@ local function beginGracePeriod(shard, descriptions, roster, caller, known, repl
   end
   local plan = not known and planAfterFlush(caller, now)
     or planAfterNewServer(caller, known, entries, newest, now, longest, replanning)
-  redis.call('HSET', roster, HISTORY_FIELD, (plan.unconfirmed and UNCONFIRMED or '') .. caller.history)
+  redis.call('HSET', roster, HISTORY_FIELD,
+    (plan.unconfirmed and UNCONFIRMED or '') .. caller.history)
 
   local _, earlierEnd = readPause(shard)
   local ends = math.max(earlierEnd or 0, plan.since and plan.since + OVERLAP_MILLIS + longest
     or plan.from)
-  -- The roster of an unfinished period carries over. A period that was begun without a session stays
-  -- in place if its client exits; once its time is up, the shard is like one that nobody has visited.
+  -- The roster of an unfinished period carries over. A period that was begun without a session
+  -- stays if its client exits; once its time is up, the shard is like one that nobody has visited.
   if not (earlierEnd and (earlierEnd > now or next(entries))) then
     clearRoster(roster)
   end
@@ -164,6 +169,8 @@ local function beginGracePeriod(shard, descriptions, roster, caller, known, repl
   end
   if plan.forgotten then
     redis.call('HSET', roster, FORGOTTEN_FIELD, '')
+  elseif plan.flushed then
+    redis.call('HSET', roster, RECOVERED_FIELD, caller.common .. ':' .. integer(now))
   end
   writePause(shard, math.min(plan.from, ends), ends, longest)
   return true

@@ -77,6 +77,24 @@ class PrimaryConfirmationTest {
     }
   }
 
+  @Test
+  @Tag("full")
+  void oneOfTwoListedSentinels_confirmsThePrimary_ifItReachesTheThird() throws Exception {
+    try (SentinelDeployment deployment = Topology.startSentinel()) {
+      List<RedisServer> sentinels = deployment.group().sentinels();
+      String uri =
+          "redis-sentinel://127.0.0.1:%d,127.0.0.1:%d/main?ttl=6s"
+              .formatted(sentinels.get(0).port(), sentinels.get(1).port());
+      try (LockClient holder = LockClient.connect(uri)) {
+        Lease lease = holder.lock("n").acquire(WAIT);
+        sentinels.get(0).kill();
+        deployment.replicas().get(0).kill();
+
+        assertStaysHeld(lease);
+      }
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"replicas", "sentinels"})
   void deadReplicasOrSentinelsAlone_costNoLease(String dead) throws Exception {

@@ -2,6 +2,7 @@ package dev.holdfast.redis.script;
 
 import static dev.holdfast.redis.script.ScriptFixture.KEYS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.testing.server.RawRedis;
 import java.util.List;
@@ -26,7 +27,6 @@ class GracePeriodScriptsTest extends ScriptTestBase {
     boolean promoted;
     String left = "";
     boolean local;
-    boolean subscribed;
 
     Caller upFor(@Nullable Long millis) {
       uptimeMillis = millis;
@@ -63,8 +63,7 @@ class GracePeriodScriptsTest extends ScriptTestBase {
                   "",
                   left,
                   local,
-                  KEYS.commonChannel(0),
-                  subscribed)
+                  KEYS.commonChannel(0))
               .map(String::valueOf)
               .toArray(String[]::new);
       return run(Script.OPEN_SESSION, KEYS.withRoster(KEYS.forOpening()), arguments)
@@ -187,25 +186,25 @@ class GracePeriodScriptsTest extends ScriptTestBase {
   @Test
   void subscriberWithoutData_showsAFlush_andIsTold() {
     try (RawRedis subscriber = fixture.subscribe("db0")) {
-      Caller caller = new Caller().local();
+      Caller caller = new Caller();
       caller.promoted = true;
       assertThat(caller.open()).isEqualTo("untouched");
       assertThat(nextMessage(subscriber)).isEqualTo("flushed");
     }
     assertPauseEndsIn(3_000, 33_000);
-    assertThat(roster()).isEmpty();
+    assertThat(roster()).containsExactly("~");
   }
 
   @Test
-  void onlyClientOfAFlushedLocalServer_awaitsOnlyItself() {
-    try (RawRedis _ = fixture.subscribe("db0")) {
-      Caller caller = new Caller().local();
-      caller.subscribed = true;
-      caller.predecessor = "earlier";
-      caller.open();
+  void flushedLocalServer_pausesOnlyUntilItsSubscribersHaveLeft() {
+    String[] keys = KEYS.withRoster(KEYS.sessionsAndDescriptions());
+    try (RawRedis subscriber = fixture.subscribe("db0")) {
+      new Caller().local().open();
+      assertThat(nextMessage(subscriber)).isEqualTo("flushed");
+      assertThat(run(Script.AWAIT_GRACE, keys, "")).containsPattern("^paused \\d+\n~.*:db0:\\d+$");
     }
-    assertPauseEndsIn(0, 33_000);
-    assertThat(roster()).containsExactly("earlier");
+    await().until(() -> run(Script.AWAIT_GRACE, keys, "").equals("over"));
+    assertThat(roster()).isEmpty();
   }
 
   @Test

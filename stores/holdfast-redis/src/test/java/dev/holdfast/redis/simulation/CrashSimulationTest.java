@@ -179,6 +179,9 @@ class CrashSimulationTest {
       return;
     }
     Set<String> missing = new TreeSet<>(Set.of("exclusive", "read", "permits", "lease time"));
+    if (scenario.crashes().contains(Kind.FLUSH)) {
+      missing.remove("permits");
+    }
     for (long seed = 1; seed <= SEEDS || (seed <= SEARCHED_SEEDS && !missing.isEmpty()); seed++) {
       missing.removeAll(assertKept(seed, scenario, rules).reclaimed);
     }

@@ -161,11 +161,36 @@ class PauseSimulationTest {
     var _ = startAndHold("", ofSeconds(30), 0);
     SimulatedSession other = sim.openSession("redis", "", ofSeconds(90));
     sim.time.advance(ofSeconds(11));
-    var unused = other.session.close();
+    var _ = other.session.close();
     sim.time.advance(ofSeconds(11));
     restartEmpty();
 
     assertThat(untilRivalAcquires()).isBetween(ofSeconds(32), ofSeconds(35));
+  }
+
+  @Test
+  void flush_awaitsAStalledHolder_butNotAConnectedClientWithoutASession() {
+    List<Lease> leases = startAndHold("", ofSeconds(30), 5);
+    var _ = sim.openSession("redis", "", ofSeconds(30)).session.close();
+    sim.time.advance(ofSeconds(1));
+    route(holder).stall(ofSeconds(6));
+    server.flush();
+
+    assertThat(untilRivalAcquires()).isBetween(ofSeconds(6), ofSeconds(7));
+    assertThat(leases).allMatch(Lease::isHeld);
+  }
+
+  @Test
+  void secondFlush_awaitsAStalledHolderThatHadRecoveredFromTheFirst() {
+    List<Lease> leases = startAndHold("", ofSeconds(30), 5);
+    server.flush();
+    var _ = result(rival.locks().lock("other").acquireAsync(LIMIT));
+    sim.time.advance(ofSeconds(1));
+    route(holder).stall(ofSeconds(8));
+    server.flush();
+
+    assertThat(untilRivalAcquires()).isBetween(ofSeconds(8), ofSeconds(9));
+    assertThat(leases).allMatch(Lease::isHeld);
   }
 
   @Test

@@ -220,7 +220,7 @@ class ReclaimTest extends NativeScenario {
   void endOfAPause_doesNotProlongTheSession() {
     restartEmpty();
     long openedNanos = sim.time.nanos();
-    assertThat(open("").awaitAttached().sentNanos() - openedNanos).isNotPositive();
+    assertThat(open("local=true").awaitAttached().sentNanos() - openedNanos).isNotPositive();
   }
 
   @Test

@@ -53,8 +53,11 @@ abstract class SimulatedServer implements AutoCloseable {
     List.copyOf(subscribers.keySet()).forEach(channel -> unsubscribe(channel, connection));
   }
 
-  final Set<String> channels() {
-    return subscribers.keySet();
+  /** Lists each channel once per subscriber. */
+  final List<String> channels() {
+    return subscribers.entrySet().stream()
+        .flatMap(channel -> channel.getValue().stream().map(_ -> channel.getKey()))
+        .toList();
   }
 
   final int channelCount() {

@@ -1,6 +1,6 @@
 -- Runs a script in virtual time and reproducibly. The last three arguments are the database, the
--- clock in microseconds, and the subscribed channels between spaces. Returns the published channels
--- and messages, and the script's reply.
+-- clock in microseconds, and each subscription's channel between spaces. Returns the published
+-- channels and messages, and the script's reply.
 local channels, clock, database = table.remove(ARGV), table.remove(ARGV), table.remove(ARGV)
 local server, published, replaced = redis, {}, {}
 server.call('SELECT', database)
@@ -9,13 +9,21 @@ function replaced.TIME()
   return {string.sub(clock, 1, -7), tostring(tonumber(string.sub(clock, -6)))}
 end
 
+local function countSubscribers(channel)
+  local count = 0
+  for subscribed in string.gmatch(channels, '%S+') do
+    count = count + (subscribed == channel and 1 or 0)
+  end
+  return count
+end
+
 function replaced.PUBLISH(channel, message)
   table.insert(published, {channel, message})
-  return string.find(channels, ' ' .. channel .. ' ', 1, true) and 1 or 0
+  return countSubscribers(channel)
 end
 
 function replaced.PUBSUB(_, channel)
-  return {channel, string.find(channels, ' ' .. channel .. ' ', 1, true) and 1 or 0}
+  return {channel, countSubscribers(channel)}
 end
 
 -- Takes consecutive fields, from a position that depends on the clock.
