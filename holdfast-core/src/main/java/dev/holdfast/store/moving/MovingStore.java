@@ -16,12 +16,14 @@ import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.GrantsPausedException;
 import dev.holdfast.store.support.PausesGrants;
 import dev.holdfast.store.support.ReplacesConnections;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -32,6 +34,8 @@ import java.util.stream.Stream;
  * it, so its holder excludes the clients of either. Thread-safe.
  */
 public final class MovingStore implements LockStore, ReplacesConnections, PausesGrants {
+
+  private static final long PAUSE_POLL_NANOS = Duration.ofMillis(200).toNanos();
 
   private final Both<LockStore> stores;
   private final StoreContext context;
@@ -170,7 +174,24 @@ public final class MovingStore implements LockStore, ReplacesConnections, Pauses
 
   @Override
   public CompletionStage<Void> connect() {
-    return stores.run(LockStore::connect).thenCompose(connected -> check.passed());
+    return stores.run(LockStore::connect).thenCompose(connected -> checkAfterShortPause());
+  }
+
+  /** The check needs a grant, which a store that has just come into use may briefly refuse. */
+  private CompletionStage<Void> checkAfterShortPause() {
+    return check
+        .passed()
+        .exceptionallyCompose(failure -> {
+          long nowNanos = context.time().nanos();
+          if (GrantsPausedException.causing(failure)
+              .filter(pause -> pause.retryUntilNanos() - nowNanos >= 0)
+              .isEmpty()) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          CompletableFuture<Void> delay = new CompletableFuture<>();
+          var _ = context.scheduler().schedule(() -> delay.complete(null), PAUSE_POLL_NANOS);
+          return delay.thenCompose(due -> checkAfterShortPause());
+        });
   }
 
   @Override

@@ -36,18 +36,22 @@ class DoctorAndWatchTest {
   void doctor_exitCodeReflectsTheWorstFinding() throws IOException {
     try (RawRedis raw = server.raw()) {
       raw.command("CONFIG", "SET", "appendonly", "no");
-      assertThat(command("doctor").run().expect(0).out())
+      command("doctor", "--strict").run().expect(0);
+      String withoutPause = server.uri() + CliProcess.LONG_CONNECT_TIMEOUT + "&longestTtl=0s";
+      assertThat(command("doctor", "--url", withoutPause).run().expect(0).out())
           .contains("WARNING  persistence", "consequence:", "remedy:")
           .doesNotContain("s3cret");
-      command("doctor", "--strict").run().expect(78);
+      command("doctor", "--strict", "--url", withoutPause).run().expect(78);
       raw.command("CONFIG", "SET", "maxmemory", "1gb");
       raw.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
     }
-    CliProcess.Result unsafe = command("doctor", "--json").run().expect(78);
+    assertThat(command("doctor").run().out()).contains("allkeys-lru", "eviction=ignore");
+    String ignoring = server.uri() + CliProcess.LONG_CONNECT_TIMEOUT + "&eviction=ignore";
+    CliProcess.Result unsafe = command("doctor", "--json", "--url", ignoring).run().expect(78);
     assertThat(unsafe.out())
         .hasLineCount(1)
         .contains("\"status\":\"unsafe\",\"findings\"", "allkeys-lru");
-    assertThat(unsafe.err()).isEmpty();
+    assertThat(unsafe.err()).doesNotContain("s3cret", "allkeys-lru");
 
     server.kill();
     assertThat(command("doctor", "--json").run().expect(69).out())

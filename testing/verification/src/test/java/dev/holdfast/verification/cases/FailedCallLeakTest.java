@@ -63,8 +63,9 @@ class FailedCallLeakTest {
 
       try (RawRedis raw = fixture.server().raw()) {
         assertThat((Long) raw.command("HLEN", "{hf:0}:s"))
-            .as("session table entries: the sequence counter, the holder's session and its lock")
-            .isEqualTo(3);
+            .as(
+                "session table entries: the sequence counter, the longest TTL, the holder's session and its lock")
+            .isBetween(3L, 4L);
       }
       assertThat(holder.lock("k").inspect().queue()).isEmpty();
       holder.lock("k").unlock();

@@ -69,7 +69,8 @@ class PartlyMigratedSlotTest {
             .start()) {
       List<Future<Void>> workers = new ArrayList<>();
       for (int i = 0; i < CLIENTS; i++) {
-        LockClient client = LockClient.builder(cluster.uri()).sessionTtl(TTL).connect();
+        LockClient client =
+            LockClient.builder(cluster.uri() + "?longestTtl=0s").sessionTtl(TTL).connect();
         clients.add(client);
         DistributedLock lock = i == 0 ? client.fairLock(name) : client.lock(name);
         workers.add(threads.submit(worker(lock)));

@@ -29,10 +29,15 @@ class RejectedWritesTest {
   private static final Duration TTL = Duration.ofSeconds(60);
   private static final int KEYS = 20_000;
 
+  private static LockClient withoutPause(RedisFixture fixture) {
+    return fixture.add(
+        LockClient.builder(fixture.server().uri() + "?longestTtl=0s").sessionTtl(TTL).connect());
+  }
+
   @Test
   void serverBecameReplica_callsFail_untilItIsPrimaryAgain() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
-      LockClient client = fixture.client(TTL);
+      LockClient client = withoutPause(fixture);
       DistributedLock held = client.lock("held");
       held.lock();
       RawRedis raw = fixture.raw();
@@ -66,7 +71,7 @@ class RejectedWritesTest {
             .config("rdbcompression no")
             .start();
     try (RedisFixture fixture = RedisFixture.with(server)) {
-      LockClient client = fixture.client(TTL);
+      LockClient client = withoutPause(fixture);
       DistributedLock held = client.lock("held");
       held.lock();
       try (RawRedis raw = server.raw()) {

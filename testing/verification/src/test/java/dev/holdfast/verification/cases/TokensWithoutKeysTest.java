@@ -29,10 +29,10 @@ class TokensWithoutKeysTest {
   private static final int BATCH = 100;
 
   /**
-   * Redis permanently keeps one key each for the sessions, the client descriptions and the version
-   * of the data format.
+   * Redis permanently keeps one key each for the sessions, the client descriptions, the roster and
+   * the version of the data format.
    */
-  private static final long PERMANENT_KEY_COUNT = 3;
+  private static final long PERMANENT_KEY_COUNT = 4;
 
   @Test
   void manyNames_leaveOnlyPermanentKeys_andTokensIncrease() throws Exception {

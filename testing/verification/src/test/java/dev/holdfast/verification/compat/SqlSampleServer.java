@@ -45,7 +45,9 @@ final class SqlSampleServer implements SampleServer {
 
   private void shiftSessions(long micros) {
     database.execute(
-        "UPDATE holdfast_session SET expires = expires + (" + micros + ") WHERE id <> 'floor'");
+        "UPDATE holdfast_session SET expires = expires + ("
+            + micros
+            + ") WHERE id <> 'floor' AND id NOT LIKE 'primary:%'");
   }
 
   @Override

@@ -47,12 +47,12 @@ class KilledWaitersTest {
       RedisFixture.awaitQueue(a.lock("k"), 1);
       b.process().kill();
       // Wait until the server has noticed the closed connection, so that only the holder's channel
-      // remains.
+      // and the common one remain.
       await("the end of the waiter's connection")
           .atMost(TestTimeouts.LONG)
           .until(() ->
               raw.command("PUBSUB", "CHANNELS") instanceof List<?> channels
-                  && channels.size() == 1);
+                  && channels.size() == 2);
 
       a.lock("k").unlock();
       assertThat(c.lock("k").tryLock(TestTimeouts.LONG)).isTrue();

@@ -197,7 +197,8 @@ class ChangingDataSourceTest {
             }
             assertReconnects(context, database, other);
             String sessions =
-                "SELECT id FROM %s.holdfast_session WHERE id <> 'floor'".formatted(database.name());
+                "SELECT id FROM %s.holdfast_session WHERE id < 'p' AND id <> 'floor'"
+                    .formatted(database.name());
             await().atMost(TIMEOUT).until(() -> database.admin().queryForList(sessions).isEmpty());
             LockClient client = context.getBean(LockClient.class);
             assertThat(client.store()).contains(":" + other.server().port());

@@ -106,7 +106,9 @@ class SqlOperationTest {
         });
     assertThat(database.tables()).contains("written_during_shutdown");
     JdbcTemplate admin = database.admin();
-    assertThat(admin.queryForList("SELECT id FROM " + database.name() + ".holdfast_session"))
+    assertThat(
+            admin.queryForList(
+                "SELECT id FROM " + database.name() + ".holdfast_session WHERE id < 'p'"))
         .isEmpty();
     String connections = "SELECT pid FROM pg_stat_activity WHERE usename = ?";
     await().atMost(TIMEOUT).until(() -> admin.queryForList(connections, database.name()).isEmpty());
