@@ -152,7 +152,8 @@ class FullServerRecoveryTest {
           .isEqualTo(cluster.primaryOf(sessionTable));
       try (LockClient client = lenientBuilder(cluster.uri()).connect()) {
         awaitAcquired(() -> client.lock(name).tryLock());
-        await().atMost(WAIT_TIMEOUT).until(() -> keyCount(raw) <= 2 * PERMANENT_KEYS + 1);
+        // The first client records the server in each of the 16 shards.
+        await().atMost(WAIT_TIMEOUT).until(() -> keyCount(raw) <= 16 * PERMANENT_KEYS + 1);
         assertThat(usedMemory(raw)).isLessThan(limit);
       }
     }
