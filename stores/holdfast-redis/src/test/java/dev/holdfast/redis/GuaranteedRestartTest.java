@@ -41,6 +41,11 @@ class GuaranteedRestartTest {
     return RedisServer.builder().version(version.assumeAvailable());
   }
 
+  /** After its first pause, it is too old for a failover to look like a restart. */
+  private RedisServer agingServer() {
+    return server().firstStart().start();
+  }
+
   @Test
   void fullServer_thatANewProcessReachesFirst_letsHoldersReclaim() throws Exception {
     RedisServer server = server().user("holdfast", RefusalTest.minimalAcl()).start();
@@ -117,7 +122,7 @@ class GuaranteedRestartTest {
 
   @Test
   void failover_namesTheAwaitedClient_andEndsWhenItReturnsWithoutASession() throws Exception {
-    redis = new RestartFixture(server().start(), "?ttl=4s&longestTtl=20s");
+    redis = new RestartFixture(agingServer(), "?ttl=4s&longestTtl=20s&local=false");
     Lease lease = redis.hold("n", 1).get(0);
     simulateFailover();
     try (LogCapture log = LogCapture.warningsOf("dev.holdfast")) {
@@ -169,7 +174,7 @@ class GuaranteedRestartTest {
 
   @Test
   void acquisitionWithoutWaitTime_outlastsAnOrdinaryPause_whateverItsTimeout() throws Exception {
-    redis = new RestartFixture(server().start(), OPTIONS + "&timeout=500ms");
+    redis = new RestartFixture(agingServer(), OPTIONS + "&timeout=500ms");
     TestClients.assertCanLock(redis.holder);
     simulateFailover();
     redis.reconnect();

@@ -122,8 +122,9 @@ final class RestartFixture implements AutoCloseable {
   }
 
   void assertLost(List<Lease> leases) {
-    await().until(() -> leases.stream().noneMatch(Lease::isHeld));
-    assertThat(leases).isNotEmpty().allMatch(lease -> lease.lossReason().isPresent());
+    // isHeld() reads the clock, and so turns false before the timer records the reason.
+    await().until(() -> leases.stream().allMatch(lease -> lease.lossReason().isPresent()));
+    assertThat(leases).isNotEmpty().noneMatch(Lease::isHeld);
     assertThat(reclaimed).isEmpty();
   }
 
