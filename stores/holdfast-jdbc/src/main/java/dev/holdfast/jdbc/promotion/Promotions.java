@@ -102,7 +102,7 @@ public final class Promotions {
                       Stream.concat(tables.sessions().ids().stream(), ownSessions.get().stream())
                           .map(SessionTable::ttlOf))
                   .toList());
-      // First, so that whoever finds no outdated row also finds the pause.
+      // Insert the pause before deleting the outdated rows, so that other clients see one of them.
       rows.insertPause(ttl.plus(OVERLAP));
       // A live session looks expired on a standby that lacks its renewals.
       tables.sessions().extendAll(ttl);

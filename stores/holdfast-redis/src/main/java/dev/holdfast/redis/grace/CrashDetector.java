@@ -106,7 +106,7 @@ public final class CrashDetector {
                     Collections.max(
                         List.of(
                             options.longestTtl(), ttl, Objects.requireNonNull(longerTtl.get()))),
-                    // An earlier session on this connection has told the server already.
+                    // The connection's first session has already reported the previous server.
                     last.knewEarlier() && !inUse
                         ? Optional.of(Duration.ofNanos(time.nanos() - last.leftNanos()))
                         : Optional.empty(),

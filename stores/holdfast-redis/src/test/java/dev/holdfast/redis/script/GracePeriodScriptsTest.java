@@ -196,7 +196,7 @@ class GracePeriodScriptsTest extends ScriptTestBase {
   }
 
   @Test
-  void flushedLocalServer_pausesOnlyUntilItsSubscribersHaveLeft() {
+  void flushedLocalServer_pausesOnlyWhileASubscriberIsAwaited() {
     String[] keys = KEYS.withRoster(KEYS.sessionsAndDescriptions());
     try (RawRedis subscriber = fixture.subscribe("db0")) {
       new Caller().local().open();
