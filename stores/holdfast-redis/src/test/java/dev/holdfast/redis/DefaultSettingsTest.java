@@ -10,8 +10,10 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockView;
+import dev.holdfast.Permits;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.testing.proxy.Direction;
+import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisServer;
@@ -103,6 +105,29 @@ class DefaultSettingsTest {
   }
 
   @Test
+  void addressThatMovesToAPromotedReplica_onAServiceThatHidesItsIds() throws Exception {
+    try (RedisServer primary = RedisServer.builder().config("repl-diskless-sync-delay 0").start();
+        RedisServer replica = RedisServer.builder().replicaOf(primary).start();
+        RawRedis raw = replica.raw();
+        RewritingProxy before = RewritingProxy.hiding(primary, "run_id");
+        RewritingProxy after = RewritingProxy.hiding(replica, "run_id");
+        TcpProxy address = TcpProxy.to("127.0.0.1", before.port());
+        LockClient holder = LockClient.connect("redis://127.0.0.1:" + address.port())) {
+      primary.awaitReplicas(1);
+      Lease early = holder.lock("early").acquire(WAIT_TIMEOUT);
+      await().until(() -> raw.command("EXISTS", "{hf:0}:l:early").equals(1L));
+      raw.command("REPLICAOF", "NO", "ONE");
+      List<Lease> leases = List.of(early, holder.lock("late").acquire(WAIT_TIMEOUT));
+      address.redirect(after.port());
+      address.cut();
+
+      await().until(() -> raw.command("EXISTS", "{hf:0}:l:late").equals(1L));
+      await().untilAsserted(() -> assertStored(leases, holder));
+      leases.forEach(Lease::close);
+    }
+  }
+
+  @Test
   void addressThatMovesToAPromotedReplica() throws Exception {
     redis =
         new RestartFixture(RedisServer.builder().config("repl-diskless-sync-delay 0").start(), "");
@@ -158,6 +183,36 @@ class DefaultSettingsTest {
     redis.proxy.delay(Direction.TO_CLIENT, ZERO);
     TestClients.assertCanLock(rival);
     assertStored(leases, rival);
+  }
+
+  /** {@code local=false} stands for any address that is not a loopback one. */
+  @Test
+  void flushOfARemoteServer_awaitsAHolderThatIsDisconnected() throws Exception {
+    List<Lease> leases = startAndHold();
+    LockClient rival = redis.connect(redis.server.uri() + "?local=false", "rival");
+    TestClients.assertCanLock(rival);
+    redis.disconnect();
+    redis.command("FLUSHALL");
+
+    assertNoneGranted(requestAll(rival, leases));
+    redis.reconnect();
+    assertStored(leases, rival);
+  }
+
+  @Test
+  void flush_keepsPermits_whichCountWhenTheCapacityIsSetAgain() throws Exception {
+    var _ = startAndHold();
+    redis.holder.semaphore("s").trySetPermits(3);
+    Permits permits = redis.holder.semaphore("s").acquire(2);
+    redis.command("FLUSHALL");
+
+    LockClient rival = redis.rival();
+    assertThat(rival.semaphore("s").trySetPermits(3)).isTrue();
+    TestClients.assertCanLock(rival);
+    assertThat(permits.isHeld()).isTrue();
+    assertThat(rival.semaphore("s").availablePermits()).isEqualTo(1);
+    permits.close();
+    assertThat(rival.semaphore("s").availablePermits()).isEqualTo(3);
   }
 
   /** The first shard to notice the flush begins the pauses of the others, without a session. */

@@ -32,8 +32,12 @@ final class RewritingProxy implements AutoCloseable {
         server, reply -> reply.replace("\n" + field + ":", "\n_" + field.substring(1) + ":"));
   }
 
+  int port() {
+    return listener.getLocalPort();
+  }
+
   String address() {
-    return "127.0.0.1:" + listener.getLocalPort();
+    return "127.0.0.1:" + port();
   }
 
   private Void accept(RedisServer server, UnaryOperator<String> edit) throws IOException {

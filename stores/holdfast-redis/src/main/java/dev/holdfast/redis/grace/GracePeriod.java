@@ -123,7 +123,7 @@ public final class GracePeriod {
     }
     Party client = ClientDescriptionCodec.parse(description, "");
     return description.isEmpty()
-        ? "any clients from before the server started"
+        ? "any clients from before the server started or was flushed"
         : "%s (pid %s on %s)".formatted(client.client(), client.pid(), client.host());
   }
 

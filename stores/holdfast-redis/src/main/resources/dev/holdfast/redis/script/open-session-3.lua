@@ -66,15 +66,17 @@ local last, mark = tonumber(shard.last or 0), readMark(shard)
 local counter = math.max(last, tonumber(seen))
 local first = false
 if roster then
-  -- On a server that hides its ids, only the loss of the client's session shows that it is new.
-  if history == ' ' and (predecessor == '' or redis.call('HGET', sessions, predecessor)) then
+  -- A server that hides its ids is new only if it lacks a grant or the session of the client.
+  local lagged = history == ' ' and left and counter > last
+  if history == ' ' and not lagged
+      and (predecessor == '' or redis.call('HGET', sessions, predecessor)) then
     left = nil
   end
   local caller = {start = start, predecessor = predecessor, longest = longest, history = history,
     promoted = promoted == 'true', followed = followed, left = left, isLocal = isLocal == 'true',
     common = common, hasLayout = stored}
   local known, unconfirmed = readHistory(roster)
-  local new = isNewHistory(known, caller)
+  local new = lagged or isNewHistory(known, caller)
   if not new and not (unconfirmed and left) then
     allowForLongerTtl(shard, caller)
   elseif beginGracePeriod(shard, descriptions, roster, caller, known, not new) then

@@ -17,7 +17,7 @@ ARGV[7] duration   remaining lease time in milliseconds; 0 for none
 ARGV[8] notice     a forced revocation of this lock, without its leading REQUEST
 
 Returns 'stored'       the request holds under the caller's session
-        'not-holding'  the lock may have been granted since, or the permit count is lost
+        'not-holding'  the lock may have been granted since
         'more'         the work limit was reached, call again
         'gone'         the session has ended
         'forgotten'    the server has lost the session
@@ -63,12 +63,12 @@ elseif stored then
 end
 
 local mark = readMark(shard)
-if not mark or tonumber(sequence) <= mark.base or lock.semaphore and not lock.text then
+if not mark or tonumber(sequence) <= mark.base then
   return 'not-holding'
 end
 
--- Permits may exceed the capacity. The excess can only be lost releases, which end with their
--- sessions.
+-- Permits need no capacity, so that they count when a lost one is set again. Any other excess can
+-- only be lost releases, which end with their sessions.
 local rivals = {lock.named}
 if units == 'all' then
   for _, id in ipairs(redis.call('ZRANGE', holders, 0, SHARERS_MAX - 1)) do

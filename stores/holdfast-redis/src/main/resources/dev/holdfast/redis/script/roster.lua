@@ -12,8 +12,9 @@ local UNCONFIRMED = '?'
 -- In the roster: stands for sessions that the server may have lost. Nobody can report them.
 local FORGOTTEN_FIELD = '*'
 
--- In the roster after a flush: a channel that each client joins once it has recovered. Its name is
--- the common channel, a colon and the time, so that it counts no recovery from an earlier flush.
+-- In the roster of a local server after a flush: a channel that each client joins once it has
+-- recovered. Its name is the common channel, a colon and the time, so that it counts no recovery
+-- from an earlier flush.
 local RECOVERED_FIELD = '~'
 
 -- INFO has the uptime in seconds. The process started at most this long after the estimate `start`.
@@ -93,8 +94,9 @@ end
 local function planAfterFlush(caller, now)
   local listeners = tonumber(redis.pcall('PUBLISH', caller.common, 'flushed')) or 0
   if listeners > 0 or caller.predecessor ~= '' and not caller.left then
-    -- Test suites flush before each test, and have no disconnected holders to wait for.
-    return {from = caller.isLocal and now or now + OVERLAP_MILLIS, since = now, flushed = true}
+    -- Test suites flush before each test, so a local server awaits only its connected clients.
+    return caller.isLocal and {from = now, since = now, flushed = true}
+      or {from = now + OVERLAP_MILLIS, since = now, forgotten = true}
   end
 end
 

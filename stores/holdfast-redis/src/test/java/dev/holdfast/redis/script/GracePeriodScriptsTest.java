@@ -192,7 +192,7 @@ class GracePeriodScriptsTest extends ScriptTestBase {
       assertThat(nextMessage(subscriber)).isEqualTo("flushed");
     }
     assertPauseEndsIn(3_000, 33_000);
-    assertThat(roster()).containsExactly("~");
+    assertThat(roster()).containsExactly("*");
   }
 
   @Test
@@ -218,7 +218,7 @@ class GracePeriodScriptsTest extends ScriptTestBase {
   }
 
   @Test
-  void serverThatHidesItsIds_isNewOnlyIfItLacksTheSessionOfAReturningClient() {
+  void serverThatHidesItsIds_isNewIfItLacksTheSessionOfAReturningClient() {
     Caller caller = new Caller().upFor(null).local();
     caller.history = " ";
     caller.open();
@@ -231,6 +231,22 @@ class GracePeriodScriptsTest extends ScriptTestBase {
     caller.open();
     assertPauseEndsIn(3_000, 33_000);
     assertThat(roster()).contains("*");
+  }
+
+  @Test
+  void serverThatHidesItsIds_isNewIfItLacksAGrantThatAReturningClientHasSeen() {
+    Caller caller = new Caller().upFor(null).local();
+    caller.history = " ";
+    caller.open();
+    fixture.redis().command("HDEL", KEYS.sessions(), "@", "^");
+    history(" ");
+    caller.returningAfter(0).predecessor = "new0";
+    caller.seen = Long.parseLong(fixture.hashField(KEYS.sessions(), "#"));
+    assertThat(caller.open()).isEqualTo("opened");
+
+    caller.seen++;
+    assertThat(caller.open()).isEqualTo("marked");
+    assertPauseEndsIn(3_000, 33_000);
   }
 
   @Test

@@ -129,9 +129,15 @@ class ReclaimLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void permits_needTheirCount_butMayExceedIt() {
+  void permits_needNoCount() {
     fixture.semaphore();
-    assertRefused("2", 6);
+    assertThat(reclaim("2", 6)).isEqualTo("stored");
+    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("2");
+  }
+
+  @Test
+  void permits_mayExceedTheirCount() {
+    fixture.semaphore();
     fixture.permits(3).sharedHolder("r0", "old", 2);
     assertThat(reclaim("2", 6)).isEqualTo("stored");
     assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("4");

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PauseSimulationTest {
 
   private static final Duration LIMIT = ofMinutes(2);
+  private static final String LOCAL = "local=true";
   private static final Duration OLD = Duration.ofHours(1);
 
   @AutoClose private static VirtualRedis redis;
@@ -169,9 +170,9 @@ class PauseSimulationTest {
   }
 
   @Test
-  void flush_awaitsAStalledHolder_butNotAConnectedClientWithoutASession() {
-    List<Lease> leases = startAndHold("", ofSeconds(30), 5);
-    var _ = sim.openSession("redis", "", ofSeconds(30)).session.close();
+  void localFlush_awaitsAStalledHolder_butNotAConnectedClientWithoutASession() {
+    List<Lease> leases = startAndHold(LOCAL, ofSeconds(30), 5);
+    var _ = sim.openSession("redis", LOCAL, ofSeconds(30)).session.close();
     sim.time.advance(ofSeconds(1));
     route(holder).stall(ofSeconds(6));
     server.flush();
@@ -181,8 +182,8 @@ class PauseSimulationTest {
   }
 
   @Test
-  void secondFlush_awaitsAStalledHolderThatHadRecoveredFromTheFirst() {
-    List<Lease> leases = startAndHold("", ofSeconds(30), 5);
+  void secondLocalFlush_awaitsAStalledHolderThatHadRecoveredFromTheFirst() {
+    List<Lease> leases = startAndHold(LOCAL, ofSeconds(30), 5);
     server.flush();
     var _ = result(rival.locks().lock("other").acquireAsync(LIMIT));
     sim.time.advance(ofSeconds(1));
@@ -194,18 +195,28 @@ class PauseSimulationTest {
   }
 
   @Test
-  void flush_pausesBriefly_andTellsAnIdleHolder() {
+  void flush_awaitsAHolderThatIsDisconnected() {
     List<Lease> leases = startAndHold("", ofSeconds(30), 5);
+    route(holder).cut(ofSeconds(15));
     server.flush();
 
-    assertThat(untilRivalAcquires()).isBetween(ofSeconds(3), Duration.ofMillis(3_400));
+    assertThat(untilRivalAcquires()).isBetween(ofSeconds(33), ofSeconds(34));
+    assertThat(leases).allMatch(Lease::isHeld);
+  }
+
+  @Test
+  void localFlush_pausesBriefly_andTellsAnIdleHolder() {
+    List<Lease> leases = startAndHold(LOCAL, ofSeconds(30), 5);
+    server.flush();
+
+    assertThat(untilRivalAcquires()).isLessThan(Duration.ofMillis(500));
     sim.time.advance(LIMIT);
     assertThat(leases).allMatch(Lease::isHeld);
   }
 
   @Test
-  void holderOnASlowLink_prolongsThePauseAfterAFlush_andKeepsEveryLock() {
-    List<Lease> leases = startAndHold("", ofSeconds(30), 1_000);
+  void holderOnASlowLink_prolongsThePauseAfterALocalFlush_andKeepsEveryLock() {
+    List<Lease> leases = startAndHold(LOCAL, ofSeconds(30), 1_000);
     route(holder).bytesPerSecond = 60_000;
     server.flush();
 
