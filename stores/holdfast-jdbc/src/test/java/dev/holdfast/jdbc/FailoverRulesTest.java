@@ -5,6 +5,7 @@ import static dev.holdfast.tck.fixture.TestSession.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.StatementInterceptor.HeldWrite;
@@ -15,6 +16,7 @@ import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -145,6 +147,45 @@ class FailoverRulesTest {
     database.awaitEntries("job", 0);
     assertThat(scans).hasValueGreaterThan(2);
     assertThat(session.release(kept)).isEqualTo(ReleaseAnswer.Outcome.RELEASED);
+  }
+
+  /** Otherwise, the lease would stay valid beyond the pause. */
+  @OnEachDatabase
+  void renewalAfterAPromotion_failsUntilTheLostGrantIsReclaimed(StoreFixture database)
+      throws Exception {
+    StatementInterceptor network = new StatementInterceptor(database.dataSource());
+    RawSession session = database.session(network.dataSource());
+    session.acquire("kept");
+    Request lost = session.acquire("job");
+    database.tables().deleteRow(StoreFixture.keyOf("job"));
+    database.direct().primaryRows().insertPause(RawSession.TTL);
+    String write = "(UPDATE|INSERT( IGNORE)? INTO) \\w+_resource .*";
+    network.rewrite(text -> text.matches(write) ? "INVALID" : onAnotherServer(text));
+
+    assertThatThrownBy(session::renew).isInstanceOf(HoldfastException.class);
+
+    network.rewrite(FailoverRulesTest::onAnotherServer);
+    Waits.await("a renewal").ignoreExceptions().until(session::renew, RenewAnswer.RENEWED::equals);
+    assertThat(holder(database).id()).isEqualTo(lost.id());
+  }
+
+  @OnEachDatabase
+  void renewalAfterAPromotion_failsWhileLockCallsReachTheFormerPrimary(StoreFixture database)
+      throws Exception {
+    StatementInterceptor network = new StatementInterceptor(database.dataSource());
+    RawSession session = database.session(network.dataSource());
+    database.direct().primaryRows().insertPause(RawSession.TTL);
+    network.rewrite(text ->
+        Thread.currentThread().getName().contains("-renewals-") ? onAnotherServer(text) : text);
+
+    assertThatThrownBy(session::renew).hasMessageContaining("reach different servers");
+  }
+
+  /** Changes the server number that a statement sees. */
+  private static String onAnotherServer(String statement) {
+    return statement
+        .replace("pg_postmaster_start_time()", "(pg_postmaster_start_time() + interval '1 s')")
+        .replace("@@global.server_id", "(@@global.server_id + 1)");
   }
 
   @Test

@@ -9,9 +9,11 @@ import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.Futures;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -49,6 +51,9 @@ public final class Committer {
   private final Set<RowKey> queuedRefreshes = ConcurrentHashMap.newKeySet();
 
   private final AtomicLong createdRows = new AtomicLong();
+
+  /** The number of the server that the current attempt reads and writes. */
+  private long attemptServer;
 
   /** Written by the worker's thread after each cycle. */
   private volatile boolean hasRequests;
@@ -149,6 +154,42 @@ public final class Committer {
     });
   }
 
+  /**
+   * Completes once each of this client's grants is stored on the given server, or has been reported
+   * as lost. Fails if lock calls reach another server.
+   */
+  public CompletableFuture<Void> confirmGrants(LocalSession session, long server) {
+    return worker
+        .submit(tables -> {
+          // Without any row, a connection that still leads to the former primary would pass.
+          Set<RowKey> keys = new HashSet<>(Set.of(RowKey.revocationsOf(session.id())));
+          schedule.activeRows().stream()
+              .filter(row -> !row.localRequests.isEmpty())
+              .forEach(row -> keys.add(row.key));
+          return keys;
+        })
+        .thenCompose(keys -> Futures.forEach(keys, key -> repairOn(server, key)));
+  }
+
+  /** The call itself changes nothing, but like any that may write, it first repairs its row. */
+  private CompletableFuture<Void> repairOn(long server, RowKey key) {
+    return submit(
+            new Change<>(
+                key, /* session= */ null, Change.Mode.NEEDS_SERVER_TIME, row -> attemptServer))
+        .thenCompose(reached -> {
+          CompletableFuture<Void> result = new CompletableFuture<>();
+          if (reached == server) {
+            result.complete(null);
+          } else {
+            worker.fail(
+                result,
+                DatabaseFailure.unavailable("lock calls and renewals reach different servers"),
+                "");
+          }
+          return result;
+        });
+  }
+
   private void markOutdated(TrackedRow row) {
     row.outdated = true;
     schedule.makeReady(row);
@@ -222,6 +263,7 @@ public final class Committer {
   }
 
   private GroupCommit newCommit(Tables tables, Primary primary) {
+    attemptServer = primary.server();
     return new GroupCommit(
         new CommitContext(
             tables,

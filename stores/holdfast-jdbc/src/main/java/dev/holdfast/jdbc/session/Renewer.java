@@ -2,6 +2,8 @@ package dev.holdfast.jdbc.session;
 
 import dev.holdfast.jdbc.commit.LocalSession;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
+import dev.holdfast.jdbc.promotion.Primary;
+import dev.holdfast.jdbc.promotion.Promotions;
 import dev.holdfast.jdbc.state.RefusedChangeException;
 import dev.holdfast.jdbc.state.RevocationRules;
 import dev.holdfast.jdbc.state.Row;
@@ -27,6 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Renews one session, on a connection that no lock traffic can delay. Each renewal also verifies
@@ -41,6 +44,8 @@ final class Renewer {
     FAILED
   }
 
+  private record Reclaims(Primary primary, CompletableFuture<Void> done) {}
+
   private final SessionManager manager;
   private final LocalSession session;
   private final Duration timeout;
@@ -53,6 +58,12 @@ final class Renewer {
   private final Map<RequestId, Release> releasing = new ConcurrentHashMap<>();
 
   private final AtomicBoolean checksAreFailing = new AtomicBoolean();
+
+  /** The server of the last renewal, if it has had a pause. Written by the renewal thread. */
+  private volatile @Nullable Primary promoted;
+
+  /** Written by any thread. A lost update only repeats the work. */
+  private volatile @Nullable Reclaims reclaims;
 
   // The server process and the connection of the last check. Confined to the renewal thread.
   private String serverIdentity;
@@ -109,13 +120,21 @@ final class Renewer {
                 ? runChecks(heldRequests)
                 : CompletableFuture.completedFuture(
                     extended ? RenewAnswer.RENEWED : RenewAnswer.GONE))
-        .whenComplete((answer, failure) -> attemptsInProgress.decrementAndGet());
+        .whenComplete((answer, failure) -> attemptsInProgress.decrementAndGet())
+        .thenCompose(answer ->
+            answer == RenewAnswer.RENEWED
+                ? awaitReclaims().thenApply(done -> answer)
+                : CompletableFuture.completedFuture(answer));
   }
 
   private boolean extend(Tables tables) throws SQLException {
+    Promotions promotions = manager.promotions();
+    // The check restores a session that a promoted standby lacked or had as expired.
     boolean extended =
         SessionManager.changeSession(
-            tables, table -> renewIn(table) || (isPromoted(tables) && renewIn(table)));
+            tables,
+            table ->
+                renewIn(table, promotions.primary()) || renewIn(table, promotions.check(tables)));
     if (!extended) {
       // On a lagging replica, the update could also match nothing.
       tables.requireWritable();
@@ -123,14 +142,35 @@ final class Renewer {
     return extended;
   }
 
-  private boolean renewIn(SessionTable table) throws SQLException {
-    return table.renew(session.id(), session.ttl());
+  private boolean renewIn(SessionTable table, Primary primary) throws SQLException {
+    boolean renewed = table.renew(session.id(), session.ttl(), primary.server());
+    if (renewed) {
+      promoted = primary.pauseEnd() == 0 ? null : primary;
+    }
+    return renewed;
   }
 
-  /** If so, the check has restored the session, which the standby lacked or had as expired. */
-  private boolean isPromoted(Tables tables) throws SQLException {
-    var _ = manager.promotions().check(tables);
-    return manager.promotions().report().isPaused();
+  /**
+   * A pause outlasts only the renewals of the former primary. One by its successor would keep a
+   * lease valid beyond the pause, so it counts only once that server has all grants.
+   */
+  private CompletableFuture<Void> awaitReclaims() {
+    Primary primary = promoted;
+    if (primary == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    Reclaims current = reclaims;
+    if (current == null
+        || !current.primary.equals(primary)
+        || current.done.isCompletedExceptionally()) {
+      current = new Reclaims(primary, manager.committer().confirmGrants(session, primary.server()));
+      reclaims = current;
+    }
+    return Futures.within(
+        current.done,
+        manager.scheduler(),
+        timeout.toNanos(),
+        () -> manager.promotions().report().failure(""));
   }
 
   /**

@@ -107,15 +107,17 @@ public final class SessionTable {
   }
 
   /**
-   * Extends an unexpired session; returns false if there is none. The expiry always changes,
-   * because some drivers count only modified rows.
+   * Extends an unexpired session on the server with this number; returns false if there is none, or
+   * another server answers. The expiry always changes, because some drivers count only modified
+   * rows.
    */
-  public boolean renew(String id, Duration ttl) throws SQLException {
+  public boolean renew(String id, Duration ttl, long server) throws SQLException {
     return sql.update(
-            "UPDATE %1$s SET expires = GREATEST(expires + 1, %2$s + ?) WHERE id = ? AND expires > %2$s AND %3$s"
-                .formatted(table, clock, settings),
+            "UPDATE %1$s SET expires = GREATEST(expires + 1, %2$s + ?) WHERE id = ? AND expires > %2$s AND %3$s = ? AND %4$s"
+                .formatted(table, clock, dialect.serverNumber, settings),
             micros(ttl),
-            bytes(id))
+            bytes(id),
+            server)
         == 1;
   }
 
