@@ -148,6 +148,9 @@ class BatchingTest {
     RedisSession session = (RedisSession) peer.session();
     RequestId id = new RequestId("r");
     session.endingSoon().add(id);
+    raw.command("HSET", "{hf:0}:s", "@", "9999999999999 9999999999990 9999999999990");
+    assertThatThrownBy(() -> peer.request(Peer.leasedRequest("q", "m", Duration.ofMinutes(10))))
+        .hasMessageContaining("holders reclaim their leases");
     var extension =
         new Extension(session.holder(Peer.lock("n"), id), Duration.ofHours(1).toNanos());
     assertThat(Peer.get(session.extendLeaseTimes(List.of(extension))).stream()).isEmpty();

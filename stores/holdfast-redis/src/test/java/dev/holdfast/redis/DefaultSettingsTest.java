@@ -207,8 +207,8 @@ class DefaultSettingsTest {
     redis.command("FLUSHALL");
 
     LockClient rival = redis.rival();
-    assertThat(rival.semaphore("s").trySetPermits(3)).isTrue();
     TestClients.assertCanLock(rival);
+    assertThat(rival.semaphore("s").trySetPermits(3)).isTrue();
     assertThat(permits.isHeld()).isTrue();
     assertThat(rival.semaphore("s").availablePermits()).isEqualTo(1);
     permits.close();

@@ -167,7 +167,7 @@ class GuaranteedRestartTest {
 
     assertThatThrownBy(() -> shortLock.tryLock(0, 300, SECONDS))
         .isInstanceOf(StoreUnavailableException.class)
-        .hasMessageContaining("3s or less left");
+        .hasMessageContaining("holders reclaim their leases");
     assertThat(longLock.tryLock(30, 300, SECONDS)).isTrue();
     assertThat(longLock.getHoldCount()).isEqualTo(2);
   }

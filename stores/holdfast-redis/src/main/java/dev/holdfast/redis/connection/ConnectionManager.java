@@ -9,9 +9,11 @@ import dev.holdfast.redis.topology.PrimaryConfirmation;
 import dev.holdfast.redis.topology.PrimaryLocator;
 import dev.holdfast.redis.topology.SentinelPrimaryLocator;
 import dev.holdfast.redis.topology.SentinelQuorumQuery;
+import dev.holdfast.redis.topology.SentinelWitnesses;
 import dev.holdfast.redis.topology.Switchover;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreContext;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -48,8 +50,7 @@ public final class ConnectionManager {
         switch (options.topology()) {
           case SENTINEL -> sentinelLocator();
           case CLUSTER ->
-              new ClusterPrimaryLocator(
-                  oneShotQueries(), errors, context.scheduler(), options.endpoints());
+              new ClusterPrimaryLocator(oneShotQueries(), errors, context, options.endpoints());
           case SINGLE -> PrimaryLocator.fixed(options.endpoints().get(0));
           case INDEPENDENT -> PrimaryLocator.fixedPerShard(options.endpoints());
         };
@@ -81,7 +82,7 @@ public final class ConnectionManager {
     SentinelQuorumQuery query = new SentinelQuorumQuery(oneShotQueries(), errors, options);
     return new SentinelPrimaryLocator(
         query,
-        new PrimaryConfirmation(query, options, errors, context),
+        new PrimaryConfirmation(new SentinelWitnesses(query, options.endpoints()), errors, context),
         connector.resp2Client(),
         connector.dialer(),
         options,
@@ -164,12 +165,13 @@ public final class ConnectionManager {
         : KeyRouter.single(reconnectors.get(0));
   }
 
-  /** Succeeds if the connection's server was still the primary after its last write. */
-  public CompletionStage<Void> confirmPrimary(ShardConnection connection) {
+  /** See {@link PrimaryLocator#confirm}. */
+  public CompletionStage<Void> confirmPrimary(ShardConnection connection, Duration patience) {
     NodeConnection node = connection.node();
     return locator.confirm(
         node.server(),
-        () -> node.call(commands -> commands.info("replication")).thenApply(ServerInfo::parse));
+        () -> node.call(commands -> commands.info("replication")).thenApply(ServerInfo::parse),
+        patience);
   }
 
   /** Unsafe settings of the servers in use, as of the last connection to each. */

@@ -379,7 +379,7 @@ public final class RedisOptions extends StoreOptions {
 
   /** Whether a session counts as extended only once others confirm the primary. */
   public boolean confirmsPrimary() {
-    return topology == Topology.SENTINEL && reclaims();
+    return (topology == Topology.SENTINEL || topology == Topology.CLUSTER) && reclaims();
   }
 
   /** Whether an empty server that has just started is probably used for development or tests. */

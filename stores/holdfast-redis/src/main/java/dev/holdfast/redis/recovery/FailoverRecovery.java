@@ -2,7 +2,6 @@ package dev.holdfast.redis.recovery;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
-import dev.holdfast.redis.grace.GracePeriod;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.script.LockScripts;
 import dev.holdfast.redis.script.LockScripts.MovedRequest;
@@ -206,7 +205,7 @@ final class FailoverRecovery {
     Optional<Duration> certain =
         grant.request().leaseTime().map(time -> time.minus(time.dividedBy(50)));
     if (certain.isPresent()
-        && !GracePeriod.outlastsOldPrimary(certain.get())
+        && !shard.outlastsOldPrimary(certain.get(), ttl)
         && shard.crashDetector.oldPrimaryMayRun(connection)) {
       session.endingSoon().add(request.id());
     }

@@ -158,13 +158,9 @@ final class LockOperations {
       ResourceId resource, RequestId id, Duration leaseTime, boolean durable) {
     LockKeys keys = shard.keys.lock(resource);
     long millis = LeaseMillis.of(leaseTime);
-    if (durable && session.endingSoon().contains(id)) {
-      return CompletableFuture.failedFuture(
-          shard.errors.unavailable(
-              "can't extend a lease time that had 3s or less left at a restart or failover, because"
-                  + " the old server could still grant the lock when it ends",
-              resource.name(),
-              null));
+    if (durable && session.endingSoon().contains(id) && shard.grace.isPaused()) {
+      // An awaited client may still use the old primary, on which the lease time ends as before.
+      return CompletableFuture.failedFuture(shard.grace.pausedError(resource.name()));
     }
     return storeTime(
         resource,
@@ -180,7 +176,7 @@ final class LockOperations {
 
   CompletionStage<BitSet> extendLeaseTimes(List<BatchExtender.Extension> extensions) {
     ExtensionBatch batch = new ExtensionBatch(extensions);
-    if (batch.includesAny(session.endingSoon())) {
+    if (batch.includesAny(session.endingSoon()) && shard.grace.isPaused()) {
       // Separate calls refuse those, and extend the others.
       return CompletableFuture.completedFuture(new BitSet());
     }

@@ -74,7 +74,7 @@ public final class RedisSession implements StoreSession, BatchExtender, SessionS
   /** The leases for which a reclaim was sent since the session was last attached. */
   private final Set<RequestId> reclaiming = ConcurrentHashMap.newKeySet();
 
-  /** The leases that, at the last recovery, could end on an old primary while that still runs. */
+  /** The leases that, at the last recovery, could end while clients trust an old primary. */
   private final Set<RequestId> endingSoon = ConcurrentHashMap.newKeySet();
 
   private final RestoredLeaseTimes restoredLeaseTimes = new RestoredLeaseTimes();

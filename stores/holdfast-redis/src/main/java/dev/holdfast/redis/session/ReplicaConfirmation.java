@@ -14,6 +14,7 @@ import dev.holdfast.store.support.ForwardingSessionListener;
 import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -30,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Accepts a session's grants and renewals only once enough replicas have them, if the address sets
- * {@code minReplicas}. Under Sentinel, it also accepts a renewal only from a confirmed primary.
+ * {@code minReplicas}. Under Sentinel or in a Cluster, it also accepts a renewal only from a
+ * confirmed primary.
  *
  * <p>A grant that arrives by pub/sub is not reported directly. Instead, the request is resent, and
  * the grant in the reply is reported once the replicas confirm it. A new primary therefore never
@@ -118,7 +120,7 @@ public final class ReplicaConfirmation {
 
   /** Waits for the confirmation of a successful renewal. */
   CompletionStage<RenewAnswer> confirmRenewal(
-      SessionState state, long sentNanos, RenewAnswer answer) {
+      SessionState state, Duration ttl, long sentNanos, RenewAnswer answer) {
     if (!confirmsRenewals() || answer != RenewAnswer.RENEWED) {
       return CompletableFuture.completedFuture(answer);
     }
@@ -127,8 +129,10 @@ public final class ReplicaConfirmation {
         shard.requiresReplicas
             ? state.connection().awaitReplicationOfKey(shard.keys.replicationMarker())
             : CompletableFuture.completedFuture(null);
+    Duration validity = ttl.minusNanos(sentNanos - confirmedRenewalNanos.get());
+    Duration patience = validity.isNegative() ? Duration.ZERO : validity.dividedBy(8);
     return replicated
-        .thenCompose(done -> shard.confirmPrimary(state.connection()))
+        .thenCompose(done -> shard.confirmPrimary(state.connection(), patience))
         .thenApply(confirmed -> {
           confirmedRenewalNanos.accumulateAndGet(sentNanos, (a, b) -> b - a > 0 ? b : a);
           return answer;

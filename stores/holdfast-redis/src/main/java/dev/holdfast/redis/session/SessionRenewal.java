@@ -52,7 +52,8 @@ final class SessionRenewal {
               .thenApply(result ->
                   result.map(renewed -> onRenewed(state, renewed, sentNanos, heldRequests)))
               .thenApply(result -> session.unwrapResult(state, "", RenewAnswer.GONE, result))
-              .thenCompose(result -> replicaConfirmation.confirmRenewal(state, sentNanos, result))
+              .thenCompose(result ->
+                  replicaConfirmation.confirmRenewal(state, session.ttl(), sentNanos, result))
               .thenApply(result -> {
                 session.renewalSlack().onRenewed(sentNanos);
                 return result;

@@ -128,10 +128,23 @@ public final class ShardContext {
     }
   }
 
-  /** Follows each write that opens or renews a session. */
-  public CompletionStage<Void> confirmPrimary(ShardConnection connection) {
+  /**
+   * Whether a lease time is so long that nobody accepts its lock from an old primary when it ends.
+   * A client that is cut off with that primary accepts grants until its session becomes suspect.
+   */
+  public boolean outlastsOldPrimary(Duration leaseTime, Duration ttl) {
+    return GracePeriod.outlastsOldPrimary(leaseTime)
+        && (!confirmsPrimary || leaseTime.compareTo(ttl.dividedBy(2)) > 0);
+  }
+
+  /**
+   * Follows each write that opens or renews a session.
+   *
+   * @param patience how long the caller can wait for a cheaper proof
+   */
+  public CompletionStage<Void> confirmPrimary(ShardConnection connection, Duration patience) {
     return confirmsPrimary
-        ? shared.confirmPrimary().apply(connection)
+        ? shared.confirmPrimary().apply(connection, patience)
         : CompletableFuture.completedFuture(null);
   }
 

@@ -2,8 +2,9 @@ package dev.holdfast.redis.session;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.grace.PauseMeter;
+import java.time.Duration;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /**
  * What the shards of a store have in common.
@@ -15,4 +16,4 @@ public record SharedByShards(
     OutOfMemoryRetry outOfMemoryRetry,
     PauseMeter pauseMeter,
     Runnable beginPauses,
-    Function<ShardConnection, CompletionStage<Void>> confirmPrimary) {}
+    BiFunction<ShardConnection, Duration, CompletionStage<Void>> confirmPrimary) {}

@@ -176,7 +176,7 @@ public final class RedisShard {
         .subscription()
         .subscribe(connection, id)
         .thenCompose(subscribed -> SessionOpener.open(shardContext, connection, id, ttl))
-        .thenCompose(opened -> shardContext.confirmPrimary(connection))
+        .thenCompose(opened -> shardContext.confirmPrimary(connection, Duration.ZERO))
         .handle((confirmed, failure) -> {
           if (failure == null
               && session.compareAndSetState(opening, opening.withPhase(Phase.ATTACHED))) {

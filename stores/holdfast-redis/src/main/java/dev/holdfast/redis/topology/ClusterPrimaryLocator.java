@@ -3,8 +3,10 @@ package dev.holdfast.redis.topology;
 import dev.holdfast.redis.driver.Dialer;
 import dev.holdfast.redis.driver.OneShotQueries;
 import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.StaggeredRace;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import java.time.Duration;
@@ -17,7 +19,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,15 +48,18 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
   private final AtomicReference<@Nullable CompletableFuture<SlotMap>> latestQuery =
       new AtomicReference<>();
 
-  private volatile Set<Endpoint> knownServers = Set.of();
+  private final PrimaryConfirmation confirmation;
+
+  // Written by whichever reply is the latest.
+  private volatile SlotMap latestMap = new SlotMap(List.of(), Set.of());
 
   public ClusterPrimaryLocator(
-      OneShotQueries queries, RedisErrors errors, Scheduler scheduler, List<Endpoint> seeds) {
-
+      OneShotQueries queries, RedisErrors errors, StoreContext context, List<Endpoint> seeds) {
     this.queries = queries;
     this.errors = errors;
-    this.scheduler = scheduler;
+    this.scheduler = context.scheduler();
     this.seeds = seeds;
+    this.confirmation = new PrimaryConfirmation(new Primaries(), errors, context);
   }
 
   @Override
@@ -83,6 +90,12 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
   }
 
   @Override
+  public CompletionStage<Void> confirm(
+      Endpoint server, Supplier<CompletionStage<ServerInfo>> replication, Duration patience) {
+    return confirmation.confirm(server, replication, patience);
+  }
+
+  @Override
   public boolean canFailOver() {
     return true;
   }
@@ -106,7 +119,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
             if (failure != null) {
               candidate.completeExceptionally(failure);
             } else {
-              knownServers = map.servers();
+              latestMap = map;
               candidate.complete(map);
             }
           });
@@ -120,7 +133,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
    * outdated server first.
    */
   private List<Endpoint> candidates() {
-    Set<Endpoint> all = new LinkedHashSet<>(knownServers);
+    Set<Endpoint> all = new LinkedHashSet<>(latestMap.servers());
     all.addAll(seeds);
     List<Endpoint> shuffled = new ArrayList<>(all);
     Collections.shuffle(shuffled);
@@ -144,5 +157,53 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
   @Override
   public CompletionStage<Void> close() {
     return CompletableFuture.completedFuture(null);
+  }
+
+  /** A failover needs the votes of most primaries, and the winner announces itself at once. */
+  private final class Primaries implements Witnesses {
+
+    @Override
+    public CompletionStage<Boolean> confirm(Endpoint server) {
+      Set<Endpoint> primaries = latestMap.primaries();
+      CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
+      AtomicInteger votes = new AtomicInteger();
+      AtomicInteger pending = new AtomicInteger(primaries.size());
+      for (Endpoint witness : primaries) {
+        vote(witness, server)
+            .thenAccept(named -> {
+              if (named && votes.incrementAndGet() > primaries.size() / 2) {
+                confirmed.complete(true);
+              } else if (pending.decrementAndGet() == 0) {
+                confirmed.complete(false);
+              }
+            });
+      }
+      return primaries.isEmpty() ? CompletableFuture.completedFuture(false) : confirmed;
+    }
+
+    private CompletionStage<Boolean> vote(Endpoint witness, Endpoint server) {
+      // The server has just accepted a write.
+      return witness.equals(server)
+          ? CompletableFuture.completedFuture(true)
+          : querySlots(witness)
+              .thenApply(map -> {
+                boolean named = map.replicasOf(server).isPresent();
+                if (named) {
+                  latestMap = map;
+                }
+                return named;
+              })
+              .exceptionally(unreachable -> false);
+    }
+
+    @Override
+    public int replicasOf(Endpoint server) {
+      return latestMap.replicasOf(server).orElse(1);
+    }
+
+    @Override
+    public String describeMissingVotes() {
+      return "a majority of the Cluster's primaries confirm that it is a primary";
+    }
   }
 }

@@ -1,139 +1,129 @@
 package dev.holdfast.redis.topology;
 
 import dev.holdfast.redis.error.RedisErrors;
-import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.redis.server.ServerInfo;
-import dev.holdfast.redis.topology.SentinelQuorumQuery.Vote;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * Confirms that a server under Sentinel has not been replaced. A primary that is cut off does not
- * find that out, and would renew sessions for as long as the partition lasts.
+ * Confirms that a primary has not been replaced. One that is cut off finds that out late in a
+ * Cluster, and never under Sentinel. Until then, it would open and renew sessions.
  *
- * <p>Either of two proofs is enough, so neither dead sentinels nor dead replicas alone cost a
- * lease: a majority of the sentinels names the server, or every replica has acknowledged its last
- * write. One replica would not do, because the sentinels may have promoted another.
+ * <p>Either of two proofs is enough, so neither dead replicas nor dead witnesses alone cost a
+ * lease: every replica has acknowledged the server's last write, or the {@link Witnesses} name it.
+ * One replica would not do, because another may have been promoted.
  *
- * <p>Thread-safe, and runs on network threads and the timer.
+ * <p>Has no mutable state, and runs on network threads and the timer.
  */
 public final class PrimaryConfirmation {
 
   /** Replicas acknowledge once a second. */
-  private static final long POLL_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long REPLICAS_WAIT_NANOS = Duration.ofMillis(1_500).toNanos();
 
-  private static final Duration REPLICAS_WAIT = Duration.ofMillis(1_500);
+  private static final long POLL_MIN_NANOS = Duration.ofMillis(100).toNanos();
 
-  private final SentinelQuorumQuery query;
-  private final List<Endpoint> sentinels;
+  private final Witnesses witnesses;
   private final RedisErrors errors;
   private final StoreContext context;
 
-  // Includes dead ones, which may only be cut off. Written by whichever reply is the latest.
-  private volatile int replicasKnownToSentinels = 1;
-
-  public PrimaryConfirmation(
-      SentinelQuorumQuery query, RedisOptions options, RedisErrors errors, StoreContext context) {
-    this.query = query;
-    this.sentinels = options.endpoints();
+  public PrimaryConfirmation(Witnesses witnesses, RedisErrors errors, StoreContext context) {
+    this.witnesses = witnesses;
     this.errors = errors;
     this.context = context;
   }
 
-  CompletionStage<Void> confirm(
-      Endpoint server, Supplier<CompletionStage<ServerInfo>> replication) {
-    CompletableFuture<Void> result = new CompletableFuture<>();
-    CompletionStage<Boolean> bySentinels = askSentinels(server);
-    long deadlineNanos = context.time().nanos() + REPLICAS_WAIT.toNanos();
-    CompletionStage<Boolean> byReplicas =
-        replication
-            .get()
-            .thenCompose(
-                info -> awaitReplicas(replication, info.replicationOffset(), deadlineNanos, result))
-            .exceptionally(failure -> false);
-    for (CompletionStage<Boolean> proof : List.of(bySentinels, byReplicas)) {
-      proof.thenAccept(confirmed -> {
-        if (confirmed) {
-          result.complete(null);
-        }
-      });
+  /** See {@link PrimaryLocator#confirm}. */
+  public CompletionStage<Void> confirm(
+      Endpoint server, Supplier<CompletionStage<ServerInfo>> replication, Duration patience) {
+    return replication
+        .get()
+        .thenCompose(info -> new Attempt(server, replication, info, patience).start());
+  }
+
+  private CompletionStage<Void> delay(long nanos) {
+    CompletableFuture<Void> due = new CompletableFuture<>();
+    var _ = context.scheduler().schedule(() -> due.complete(null), nanos);
+    return due;
+  }
+
+  private final class Attempt {
+    private final Endpoint server;
+    private final Supplier<CompletionStage<ServerInfo>> replication;
+    private final ServerInfo afterWrite;
+    private final long patienceNanos;
+    private final long startNanos = context.time().nanos();
+    private final CompletableFuture<Void> result = new CompletableFuture<>();
+
+    Attempt(
+        Endpoint server,
+        Supplier<CompletionStage<ServerInfo>> replication,
+        ServerInfo afterWrite,
+        Duration patience) {
+      this.server = server;
+      this.replication = replication;
+      this.afterWrite = afterWrite;
+      this.patienceNanos = Math.min(patience.toNanos(), REPLICAS_WAIT_NANOS);
     }
-    bySentinels.thenAcceptBoth(
-        byReplicas,
-        (sentinelsConfirm, replicasConfirm) -> {
-          if (!sentinelsConfirm && !replicasConfirm) {
-            result.completeExceptionally(
-                errors
-                    .forServer(server)
-                    .unavailable(
-                        "may have been replaced: neither a majority of the sentinels nor all its"
-                            + " replicas confirm that it is the primary. If most sentinels are up, list"
-                            + " them all in the address, or allow SENTINEL CKQUORUM",
-                        "",
-                        null));
-          }
-        });
-    return result;
-  }
 
-  private CompletionStage<Boolean> askSentinels(Endpoint server) {
-    CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
-    List<Vote> votes = new CopyOnWriteArrayList<>();
-    AtomicInteger pending = new AtomicInteger(sentinels.size());
-    for (Endpoint sentinel : sentinels) {
-      query
-          .vote(sentinel, server)
-          .whenComplete((vote, unreachable) -> {
-            if (vote != null) {
-              vote.replicas().ifPresent(count -> replicasKnownToSentinels = count);
-              votes.add(vote);
-            }
-            boolean last = pending.decrementAndGet() == 0;
-            if (isMajority(votes)) {
-              confirmed.complete(true);
-            } else if (last) {
-              confirmed.complete(speaksForMajority(votes));
-            }
-          });
+    CompletionStage<Void> start() {
+      CompletionStage<Boolean> byReplicas =
+          awaitReplicas(afterWrite, startNanos).thenApply(this::record);
+      // Asking costs a connection to each witness, but also updates the number of replicas.
+      CompletionStage<Boolean> byWitnesses =
+          afterWrite.replicas() != witnesses.replicasOf(server)
+              ? witnesses.confirm(server)
+              : delay(patienceNanos)
+                  .thenCompose(due -> result.isDone() ? no() : witnesses.confirm(server));
+      byWitnesses
+          .thenApply(this::record)
+          .thenAcceptBoth(
+              byReplicas,
+              (first, second) -> {
+                if (!first && !second) {
+                  String problem = "may have been replaced: neither all its replicas nor ";
+                  result.completeExceptionally(
+                      errors
+                          .forServer(server)
+                          .unavailable(problem + witnesses.describeMissingVotes(), "", null));
+                }
+              });
+      return result;
     }
-    return confirmed;
-  }
 
-  private boolean isMajority(List<Vote> votes) {
-    return votes.stream().filter(it -> it.namesServer() && it.hasQuorum().orElse(true)).count()
-        > sentinels.size() / 2;
-  }
+    private boolean record(boolean confirmed) {
+      if (confirmed) {
+        result.complete(null);
+      }
+      return confirmed;
+    }
 
-  /** A sentinel that reaches most of its peers learns of their failover within two seconds. */
-  private static boolean speaksForMajority(List<Vote> votes) {
-    return votes.stream().allMatch(Vote::namesServer)
-        && votes.stream().anyMatch(it -> it.hasQuorum().orElse(false));
-  }
+    /** The last reading is requested after the wait, so that a slow link does not shorten it. */
+    private CompletionStage<Boolean> awaitReplicas(ServerInfo info, long requestedNanos) {
+      int expected = Math.max(witnesses.replicasOf(server), afterWrite.replicas());
+      if (!info.replica() && info.replicasAt(afterWrite.replicationOffset()) >= expected) {
+        return CompletableFuture.completedFuture(true);
+      }
+      return requestedNanos - startNanos >= REPLICAS_WAIT_NANOS
+          ? no()
+          : delay(Math.max(POLL_MIN_NANOS, patienceNanos / 4)).thenCompose(due -> poll());
+    }
 
-  private CompletionStage<Boolean> awaitReplicas(
-      Supplier<CompletionStage<ServerInfo>> replication,
-      long offset,
-      long deadlineNanos,
-      CompletableFuture<Void> result) {
-    CompletableFuture<Void> delay = new CompletableFuture<>();
-    var _ = context.scheduler().schedule(() -> delay.complete(null), POLL_NANOS);
-    return delay.thenCompose(due ->
-        result.isDone() || context.time().nanos() - deadlineNanos > 0
-            ? CompletableFuture.completedFuture(false)
-            : replication
-                .get()
-                .thenCompose(info ->
-                    !info.replica()
-                            && info.replicasAt(offset)
-                                >= Math.max(replicasKnownToSentinels, info.replicas())
-                        ? CompletableFuture.completedFuture(true)
-                        : awaitReplicas(replication, offset, deadlineNanos, result)));
+    private CompletionStage<Boolean> poll() {
+      long nowNanos = context.time().nanos();
+      return result.isDone()
+          ? no()
+          : replication
+              .get()
+              .thenCompose(info -> awaitReplicas(info, nowNanos))
+              .exceptionally(failure -> false);
+    }
+
+    private static CompletionStage<Boolean> no() {
+      return CompletableFuture.completedFuture(false);
+    }
   }
 }

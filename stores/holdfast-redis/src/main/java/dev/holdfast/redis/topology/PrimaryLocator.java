@@ -2,6 +2,7 @@ package dev.holdfast.redis.topology;
 
 import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.Endpoint;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -26,9 +27,10 @@ public interface PrimaryLocator {
    * can tell.
    *
    * @param replication reads the server's {@code INFO replication}
+   * @param patience how long the caller can wait for a cheaper proof
    */
   default CompletionStage<Void> confirm(
-      Endpoint server, Supplier<CompletionStage<ServerInfo>> replication) {
+      Endpoint server, Supplier<CompletionStage<ServerInfo>> replication, Duration patience) {
     return CompletableFuture.completedFuture(null);
   }
 

@@ -111,9 +111,9 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
 
   @Override
   public CompletionStage<Void> confirm(
-      Endpoint server, Supplier<CompletionStage<ServerInfo>> replication) {
+      Endpoint server, Supplier<CompletionStage<ServerInfo>> replication, Duration patience) {
     return confirmation
-        .confirm(server, replication)
+        .confirm(server, replication, patience)
         .whenComplete((confirmed, failure) -> {
           if (failure != null) {
             // The announcement of a failover may have been lost.

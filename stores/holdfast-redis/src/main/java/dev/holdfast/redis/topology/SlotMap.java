@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +23,9 @@ public record SlotMap(List<Range> ranges, Set<Endpoint> servers) {
    * @param first the first slot
    * @param last the last slot, inclusive
    * @param primary the server that owns them
+   * @param replicas how many replicas it has that the Cluster has not declared failed
    */
-  public record Range(int first, int last, Endpoint primary) {}
+  public record Range(int first, int last, Endpoint primary, int replicas) {}
 
   /**
    * Parses the reply to {@code CLUSTER SLOTS}: for each range its first and last slot, its primary
@@ -41,7 +43,9 @@ public record SlotMap(List<Range> ranges, Set<Endpoint> servers) {
       }
       endpoint((List<?>) fields.get(2), source)
           .ifPresent(primary ->
-              ranges.add(new Range(number(fields.get(0)), number(fields.get(1)), primary)));
+              ranges.add(
+                  new Range(
+                      number(fields.get(0)), number(fields.get(1)), primary, fields.size() - 3)));
     }
     return new SlotMap(List.copyOf(ranges), Set.copyOf(servers));
   }
@@ -56,6 +60,18 @@ public record SlotMap(List<Range> ranges, Set<Endpoint> servers) {
 
   private static int number(Object field) {
     return Integer.parseInt(field.toString());
+  }
+
+  Set<Endpoint> primaries() {
+    return ranges.stream().map(Range::primary).collect(Collectors.toSet());
+  }
+
+  /** Is empty unless the server is a primary. */
+  Optional<Integer> replicasOf(Endpoint server) {
+    return ranges.stream()
+        .filter(it -> it.primary().equals(server))
+        .findFirst()
+        .map(Range::replicas);
   }
 
   /** Returns the owner of a slot. */

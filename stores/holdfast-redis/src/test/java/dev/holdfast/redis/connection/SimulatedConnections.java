@@ -3,6 +3,7 @@ package dev.holdfast.redis.connection;
 import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.redis.replication.ReplicaWaitConnection;
 import dev.holdfast.redis.replication.ReplicationWaiter;
+import dev.holdfast.redis.server.ServerCheck;
 import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.redis.simulation.PrivateFields;
 import dev.holdfast.redis.simulation.Route;
@@ -26,27 +27,29 @@ public final class SimulatedConnections
   private final StoreContext context;
   private final Endpoint server;
   private final Route route;
+  private final ServerCheck serverCheck;
 
   private SimulatedConnections(
-      RedisOptions options, StoreContext context, Endpoint server, Route route) {
-    this.options = options;
+      ConnectionManager manager, StoreContext context, Endpoint server, Route route) {
+    this.options = manager.options();
     this.context = context;
+    this.serverCheck = new ServerCheck(options, manager.errors());
     this.server = server;
     this.route = route;
   }
 
   /** Call before the store connects, with a route for each server of its address. */
   public static void install(LockStore store, StoreContext context, List<Route> routes, long seed) {
-    RedisOptions options = (RedisOptions) PrivateFields.get(store, "connectionManager", "options");
-    List<?> reconnectors = (List<?>) PrivateFields.get(store, "connectionManager", "reconnectors");
+    var manager = (ConnectionManager) PrivateFields.get(store, "connectionManager");
+    List<ShardReconnector> reconnectors = manager.reconnectors();
     for (int i = 0; i < reconnectors.size(); i++) {
       // The shards of a Cluster share its servers.
       int index = i % routes.size();
-      Endpoint server = options.endpoints().get(index);
+      Endpoint server = manager.options().endpoints().get(index);
       PrivateFields.set(
           reconnectors.get(i),
           "source",
-          new SimulatedConnections(options, context, server, routes.get(index)));
+          new SimulatedConnections(manager, context, server, routes.get(index)));
       ((Random) PrivateFields.get(reconnectors.get(i), "random")).setSeed(seed + i);
     }
   }
@@ -87,7 +90,11 @@ public final class SimulatedConnections
         .thenApply(connection -> {
           NodeConnection node =
               new NodeConnection(server, connection, connection, context, options.timeout());
-          node.markVerified(ServerInfo.parse(route.info()), List.of(), context.time().nanos());
+          ServerInfo info = ServerInfo.parse(route.info());
+          node.markVerified(
+              info,
+              route.reportsEvictionPolicy() ? serverCheck.check(info, true) : List.of(),
+              context.time().nanos());
           if (options.minReplicas() > 0) {
             node.setReplicationWaiter(
                 new ReplicationWaiter(

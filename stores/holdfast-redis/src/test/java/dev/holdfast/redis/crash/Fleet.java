@@ -10,6 +10,7 @@ import dev.holdfast.LockKind;
 import dev.holdfast.LockListener;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,6 +57,14 @@ final class Fleet implements AutoCloseable {
 
   LockClient connect(String name, SentinelRoute route) {
     return open(name, route.uri() + options);
+  }
+
+  /** Deleting the user from a server then cuts this client off from it. */
+  LockClient connectAsUser(String user, List<RedisServer> servers) {
+    for (RedisServer server : servers) {
+      Deployment.command(server, "ACL", "SETUSER", user, "on", ">secret", "~*", "&*", "+@all");
+    }
+    return open(user, deployment.uri().replace("://", "://" + user + ":secret@") + options);
   }
 
   private LockClient open(String name, String uri) {

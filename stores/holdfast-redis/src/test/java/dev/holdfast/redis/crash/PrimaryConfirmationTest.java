@@ -1,5 +1,6 @@
 package dev.holdfast.redis.crash;
 
+import static dev.holdfast.redis.crash.Deployment.TAG;
 import static dev.holdfast.redis.crash.Deployment.WAIT;
 import static dev.holdfast.redis.crash.Fleet.acquireAll;
 import static dev.holdfast.redis.crash.Fleet.names;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Under Sentinel, a primary that is cut off with its holder cannot keep renewing its leases. */
+/** A primary that is cut off with some clients cannot keep their sessions and grants valid. */
 @Tag("slow")
 class PrimaryConfirmationTest {
 
@@ -107,6 +108,88 @@ class PrimaryConfirmationTest {
 
       assertStaysHeld(lease);
       assertThat(withoutSession.lock("free").tryAcquire(Duration.ZERO)).isPresent();
+    }
+  }
+
+  /** The old primary expires the holder's session while the waiter's is still valid. */
+  @Test
+  @Tag("full")
+  void primaryThatIsCutOffWithAWaiter_doesNotGiveItTheLockOfAHolderThatHasMoved() throws Exception {
+    Duration ttl = Duration.ofSeconds(24);
+    try (SentinelDeployment deployment = Topology.startSentinel();
+        SentinelRoute route = new SentinelRoute(deployment);
+        Fleet fleet = Fleet.of(deployment, ttl, "")) {
+      List<RedisServer> servers = new ArrayList<>(deployment.replicas());
+      servers.add(deployment.firstPrimary());
+      Lease lease = fleet.connectAsUser("holder", servers).lock("n").acquire(WAIT);
+      await().atMost(WAIT).until(() -> lease.remaining().compareTo(ttl.minusSeconds(6)) < 0);
+      LockClient waiter = fleet.connect("waiter", route);
+      var _ = waiter.lock("own").acquire(WAIT);
+      var call = waiter.lock("n").acquireAsync(WAIT);
+      deployment.awaitReplication();
+      route.block();
+      deployment.isolateFirstPrimary();
+      Deployment.command(deployment.firstPrimary(), "ACL", "DELUSER", "holder");
+
+      await().during(ttl).atMost(WAIT).failFast(call::isDone).until(lease::isHeld);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"replicas", "sentinels"})
+  @Tag("full")
+  void slowLinks_costNoLease_evenWithOnlyOneProof(String dead) throws Exception {
+    Duration ttl = Duration.ofSeconds(15);
+    try (SentinelDeployment deployment = Topology.startSentinel();
+        SentinelRoute route = new SentinelRoute(deployment);
+        Fleet fleet = Fleet.of(deployment, ttl, "")) {
+      LockClient client = fleet.connect("holder", route);
+      route.delay(Duration.ofMillis(400));
+      deployment.group().delayFirstPrimary(Duration.ofMillis(400));
+      (dead.equals("replicas") ? deployment.replicas() : deployment.group().sentinels())
+          .forEach(RedisServer::kill);
+
+      Lease lease = client.lock("n").acquire(WAIT);
+
+      await().during(ttl.plusSeconds(1)).atMost(WAIT).until(lease::isHeld);
+    }
+  }
+
+  /** With Redis's default node timeout, the primary accepts writes for at least 15 s. */
+  @Test
+  void clusterPrimaryThatIsCutOffWithItsClients_renewsAndOpensNoSession() throws Exception {
+    try (ClusterDeployment deployment = new ClusterDeployment(Duration.ofSeconds(15), 1);
+        Fleet fleet = Fleet.of(deployment, TTL, "")) {
+      List<RedisServer> servers = deployment.cluster().servers();
+      Lease lease = fleet.connectAsUser("cut-off", servers).lock(TAG + "n").acquire(WAIT);
+      LockClient withoutSession = fleet.connectAsUser("cut-off", servers);
+      deployment.isolateFirstPrimary();
+      servers.stream()
+          .filter(server -> !server.equals(deployment.firstPrimary()))
+          .forEach(server -> Deployment.command(server, "ACL", "DELUSER", "cut-off"));
+
+      assertThatThrownBy(() -> withoutSession.lock(TAG + "late").acquire(Duration.ZERO))
+          .isInstanceOf(StoreUnavailableException.class)
+          .hasMessageContaining("may have been replaced");
+      await().atMost(TTL.plusSeconds(2)).until(() -> !lease.isHeld());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"its replica", "the other primaries"})
+  @Tag("full")
+  void inACluster_eitherProofKeepsALease(String dead) throws Exception {
+    try (ClusterDeployment deployment = new ClusterDeployment(WAIT, 1);
+        Fleet fleet = Fleet.of(deployment, TTL, "")) {
+      Lease lease = fleet.connect("holder").lock(TAG + "n").acquire(WAIT);
+      LockClient withoutSession = fleet.connect("other");
+      (dead.equals("its replica") ? deployment.replicas() : deployment.cluster().primaries())
+          .stream()
+              .filter(server -> !server.equals(deployment.firstPrimary()))
+              .forEach(RedisServer::kill);
+
+      assertStaysHeld(lease);
+      assertThat(withoutSession.lock(TAG + "free").tryAcquire(Duration.ZERO)).isPresent();
     }
   }
 

@@ -1,7 +1,9 @@
 package dev.holdfast.redis.crash;
 
+import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RedisSentinel;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -25,6 +27,12 @@ final class SentinelRoute implements AutoCloseable {
 
   void block() {
     proxies.forEach(TcpProxy::blackHole);
+  }
+
+  void delay(Duration eachWay) {
+    for (Direction direction : Direction.values()) {
+      proxies.forEach(proxy -> proxy.delay(direction, eachWay));
+    }
   }
 
   void unblock() {

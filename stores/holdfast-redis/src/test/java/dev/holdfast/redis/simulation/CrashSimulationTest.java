@@ -48,7 +48,7 @@ class CrashSimulationTest {
   /** The shortest {@code repl-backlog-ttl} that the doctor accepts. The default is an hour. */
   private static final Duration BACKLOG_TTL = LONGEST_TTL;
 
-  private static final List<Kind> FAILOVERS = List.of(Kind.FAILOVER);
+  private static final List<Kind> FLUSHES = List.of(Kind.FLUSH);
   private static final List<Kind> RESTARTS = List.of(Kind.EMPTY_RESTART, Kind.RESTART_FROM_COPY);
 
   /** Failovers count double, because there are two kinds of restart. */
@@ -59,6 +59,7 @@ class CrashSimulationTest {
   private static final List<Kind> YOUNG_SERVERS =
       List.of(Kind.ROLLING_RESTART, Kind.RESTART_FROM_COPY, Kind.COPY_OF_A_SNAPSHOT);
 
+  private static final Set<Rule> ALL_RULES = EnumSet.allOf(Rule.class);
   private static final Set<Rule> SAFETY =
       EnumSet.complementOf(EnumSet.of(Rule.LOCKS_KEPT, Rule.PERMITS_KEPT));
 
@@ -75,6 +76,10 @@ class CrashSimulationTest {
       String options, Network network, List<Kind> crashes, @Nullable ReleasedScripts released) {
     Scenario(String options, Network network, List<Kind> crashes) {
       this(options, network, crashes, null);
+    }
+
+    boolean isolates() {
+      return crashes.contains(Kind.ISOLATION);
     }
 
     /** Every second client then follows the rules of that release. */
@@ -124,16 +129,8 @@ class CrashSimulationTest {
   }
 
   @Test
-  void longestTtl_reliableNetwork_alsoKeepsEveryLock() {
-    assertKept(
-        new Scenario(WITH_OPTION, Network.RELIABLE, MIXED),
-        EnumSet.complementOf(EnumSet.of(Rule.PERMITS_KEPT)));
-  }
-
-  /** Unlike a restart, a failover keeps the permit count. */
-  @Test
-  void longestTtl_reliableNetworkAndOnlyFailovers_alsoKeepsPermits() {
-    assertKept(new Scenario(WITH_OPTION, Network.RELIABLE, FAILOVERS), EnumSet.allOf(Rule.class));
+  void longestTtl_reliableNetwork_alsoKeepsEveryLease() {
+    assertKept(new Scenario(WITH_OPTION, Network.RELIABLE, MIXED), ALL_RULES);
   }
 
   @Test
@@ -153,18 +150,26 @@ class CrashSimulationTest {
   }
 
   @Test
-  void defaultAddress_flushes_keepEveryLock() {
-    assertKept(
-        new Scenario("", Network.RELIABLE, List.of(Kind.FLUSH)),
-        // Permits are lost with their count, and the short pause does not outlast them.
-        EnumSet.complementOf(EnumSet.of(Rule.PERMITS_KEPT, Rule.REMAINING_TIME)));
+  void defaultAddress_flushes_keepEveryLease() {
+    assertKept(new Scenario("", Network.RELIABLE, FLUSHES), ALL_RULES);
   }
 
   @Test
-  void localServer_restarts_keepEveryLock() {
+  void defaultAddress_flushesOnAFaultyNetwork_allowNoOverlap() {
     assertKept(
-        new Scenario(WITH_OPTION + "&local=true", Network.RELIABLE, RESTARTS),
-        EnumSet.complementOf(EnumSet.of(Rule.PERMITS_KEPT)));
+        new Scenario("", Network.FAULTY, List.of(Kind.FLUSH, Kind.FLUSH, Kind.EMPTY_RESTART)),
+        SAFETY);
+  }
+
+  @Test
+  void defaultAddress_isolatedPrimaryUnderSentinel_allowsNoOverlap() {
+    assertKept(new Scenario("", Network.RELIABLE, List.of(Kind.ISOLATION)), SAFETY);
+  }
+
+  @Test
+  void localServer_keepsEveryLease() {
+    assertKept(new Scenario(WITH_OPTION + "&local=true", Network.RELIABLE, RESTARTS), ALL_RULES);
+    assertKept(new Scenario(WITH_OPTION + "&local=true", Network.RELIABLE, FLUSHES), ALL_RULES);
   }
 
   @Test
@@ -179,9 +184,6 @@ class CrashSimulationTest {
       return;
     }
     Set<String> missing = new TreeSet<>(Set.of("exclusive", "read", "permits", "lease time"));
-    if (scenario.crashes().contains(Kind.FLUSH)) {
-      missing.remove("permits");
-    }
     for (long seed = 1; seed <= SEEDS || (seed <= SEARCHED_SEEDS && !missing.isEmpty()); seed++) {
       missing.removeAll(assertKept(seed, scenario, rules).reclaimed);
     }
@@ -211,7 +213,8 @@ class CrashSimulationTest {
         }
         MixedWorkload workload = new MixedWorkload(sim);
         boolean reliable = scenario.network() == Network.RELIABLE;
-        scheduleFaults(sim, new ServerCrashes(sim, redis, workload, reliable), scenario);
+        scheduleFaults(
+            sim, new ServerCrashes(sim, redis, workload, reliable, scenario.isolates()), scenario);
         workload.run();
         return new Result(workload.checker, new ArrayList<>(sim.events));
       } catch (RuntimeException | AssertionError failure) {
@@ -227,7 +230,11 @@ class CrashSimulationTest {
   private static void connect(RedisSimulation sim, Scenario scenario) {
     boolean faulty = scenario.network() == Network.FAULTY;
     Duration ttl = faulty && sim.withProbability(0.3) ? Duration.ofSeconds(9) : LONGEST_TTL;
-    Route route = sim.connect("redis", scenario.options(), ttl).routes().get(0);
+    Route route =
+        sim.connect(
+                scenario.isolates() ? RedisSimulation.SENTINEL : "redis", scenario.options(), ttl)
+            .routes()
+            .get(0);
     route.releasedScripts = sim.clients.size() % 2 == 0 ? scenario.released() : null;
     route.latency = Duration.ofMillis(faulty && sim.withProbability(0.5) ? 200 : 10);
     route.noScriptRate = sim.withProbability(0.5) ? 0 : 0.3 * sim.random.nextDouble();

@@ -158,10 +158,9 @@ class ReclaimTest extends NativeScenario {
     assertThat(lease.isHeld()).isFalse();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"", ""})
-  void extensionThatTheReplicaLacks_isStoredAgain(String options) {
-    Lease lease = acquire(start(options).leaseTime(ofSeconds(10)));
+  @Test
+  void extensionThatTheReplicaLacks_isStoredAgain() {
+    Lease lease = acquire(start("").leaseTime(ofSeconds(10)));
     replica = server.copyData();
     extend(lease, ofMinutes(1));
     failOver(replica);

@@ -37,6 +37,11 @@ final class RedisProcess extends SimulatedServer {
   /** Called when a client has connected. */
   Runnable onConnection = () -> {};
 
+  /** Whether a replica acknowledges the stream, as it does once a second. */
+  boolean hasReplica;
+
+  String evictionPolicy = "noeviction";
+
   private final VirtualRedis redis;
   private final VirtualTime time;
   private final long startMicros;
@@ -110,11 +115,20 @@ final class RedisProcess extends SimulatedServer {
   String info() {
     return String.join(
         "\n",
+        "redis_version:7.0.0",
+        "maxmemory:1000000",
+        "maxmemory_policy:" + evictionPolicy,
         "run_id:run" + number,
         "master_replid:" + replicationId(),
         "master_replid2:" + lineage.replicationId(),
         "second_repl_offset:" + (lineage.equals(Lineage.NONE) ? -1 : 4711),
         "repl_backlog_active:1",
+        // The stream grows by a byte in each microsecond.
+        "master_repl_offset:" + clockMicros(),
+        hasReplica
+            ? "slave0:ip=127.0.0.1,port=2,state=online,offset="
+                + clockMicros() / 1_000_000 * 1_000_000
+            : "",
         "repl_backlog_first_byte_offset:" + (lineage.followed() ? 1 : 4711),
         // Redis subtracts two times in whole seconds.
         "uptime_in_seconds:" + (clockMicros() / 1_000_000 - startMicros / 1_000_000),
@@ -133,6 +147,17 @@ final class RedisProcess extends SimulatedServer {
 
   void flush() {
     redis.restore(database(), VirtualRedis.NO_DATA);
+  }
+
+  void evict(String key) {
+    Environment environment = new Environment(database(), clockMicros(), List.of());
+    var _ =
+        redis.evaluate(
+            environment,
+            "return redis.call('DEL', KEYS[1])",
+            List.of(key),
+            List.of(),
+            this::publish);
   }
 
   String copyData() {

@@ -30,6 +30,8 @@ import java.util.stream.IntStream;
  */
 final class RedisSimulation implements AutoCloseable {
 
+  static final String SENTINEL = "redis-sentinel";
+
   /** A client with its route to each server. */
   record Client(String name, LockClient locks, List<Route> routes) {}
 
@@ -106,13 +108,18 @@ final class RedisSimulation implements AutoCloseable {
   private String uri(String scheme, String options) {
     return IntStream.rangeClosed(1, servers.size())
         .mapToObj(port -> "127.0.0.1:" + port)
-        .collect(Collectors.joining(",", scheme + "://", "?" + options));
+        .collect(
+            Collectors.joining(
+                ",", scheme + "://", (scheme.equals(SENTINEL) ? "/main?" : "?") + options));
   }
 
   private LockStore store(String uri, StoreContext context, List<Route> routes) {
     LockStore store = Stores.create(uri, context);
     long seed = random.nextLong();
     SimulatedConnections.install(store, context, routes, seed);
+    if (uri.startsWith(SENTINEL)) {
+      SimulatedSentinels.install(store, routes.get(0));
+    }
     if (store.keepsOrder()) {
       for (Object shard : (List<?>) PrivateFields.get(store, "shards")) {
         PrivateFields.set(

@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -67,9 +68,13 @@ public final class Route {
   /** Changes the server's reply to {@code INFO}. */
   UnaryOperator<String> rewriteInfo = info -> info;
 
+  /** Under Sentinel: whether the client reaches the sentinels, and they name this server. */
+  Predicate<SimulatedServer> sentinelsName = named -> true;
+
   private final Map<String, Interceptor> interceptors = new LinkedHashMap<>();
 
   long commandsSent;
+  int sentinelQueries;
   int peakInFlight;
   long stalledUntilNanos;
   private long downUntilNanos;
@@ -97,6 +102,10 @@ public final class Route {
         };
     var _ = time.schedule(handshake, 2 * latencyNanos());
     return connected;
+  }
+
+  public boolean reportsEvictionPolicy() {
+    return info().contains("maxmemory_policy");
   }
 
   public String info() {

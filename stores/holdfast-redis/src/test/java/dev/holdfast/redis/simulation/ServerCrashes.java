@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /**
  * Replaces the primary by a process that lacks some or all of its data. Failovers stay within the
- * two assumptions of {@code longestTtl}:
+ * guarantee's two conditions, of which an isolation under Sentinel needs only the second:
  *
  * <ul>
  *   <li>The old primary acknowledges no write later than 3 s after the first client has reached the
@@ -31,7 +31,9 @@ final class ServerCrashes {
     /** Like that, but both have restarted, the primary from its last snapshot. */
     COPY_OF_A_SNAPSHOT,
     /** The primary deletes its data, and keeps its connections. */
-    FLUSH
+    FLUSH,
+    /** The primary is cut off together with some clients, and keeps running after the failover. */
+    ISOLATION
   }
 
   /** The stream of a primary that no client has reached. */
@@ -39,12 +41,14 @@ final class ServerCrashes {
 
   private static final Duration OLD_PRIMARY_LIMIT = Duration.ofSeconds(3);
   private static final Duration BRIEF = Duration.ofMillis(300);
+  private static final Duration ISOLATION_TIME = Duration.ofSeconds(30);
   private static final Duration LATE = Duration.ofSeconds(11);
 
   private final RedisSimulation sim;
   private final VirtualRedis redis;
   private final MixedWorkload workload;
   private final boolean reliableNetwork;
+  private final boolean replicatesSessions;
   private RedisProcess primary;
   private RedisProcess previous;
   private String savedData = VirtualRedis.NO_DATA;
@@ -54,6 +58,7 @@ final class ServerCrashes {
   private long replicatedAtNanos;
   private long primarySinceNanos;
   private boolean promoted;
+  private boolean isolated;
 
   /** A restart wipes the replica, which then lacks the holders' sessions. */
   private boolean replicaWiped;
@@ -62,20 +67,30 @@ final class ServerCrashes {
    * Takes over the only server of a simulation.
    *
    * @param reliableNetwork whether clients notice a crash and reach the next process at once
+   * @param isolations whether clients may be cut off from the next process nevertheless
    */
   ServerCrashes(
-      RedisSimulation sim, VirtualRedis redis, MixedWorkload workload, boolean reliableNetwork) {
+      RedisSimulation sim,
+      VirtualRedis redis,
+      MixedWorkload workload,
+      boolean reliableNetwork,
+      boolean isolations) {
     this.workload = workload;
     this.sim = sim;
     this.redis = redis;
     this.reliableNetwork = reliableNetwork;
+    this.replicatesSessions = !reliableNetwork || isolations;
     this.primary = (RedisProcess) sim.servers.get(0);
     this.previous = primary;
     observe(primary);
   }
 
   void inject(Kind kind) {
+    if (isolated) {
+      return;
+    }
     switch (kind) {
+      case ISOLATION -> isolate();
       case EMPTY_RESTART -> {
         savedData = VirtualRedis.NO_DATA;
         restart("restarts empty", Duration.ZERO, Lineage.NONE);
@@ -83,6 +98,9 @@ final class ServerCrashes {
       case FLUSH -> {
         sim.log(primary + " is flushed");
         primary.flush();
+        if (!reliableNetwork && sim.withProbability(0.5)) {
+          workload.contestALock().ifPresent(this::delayHolder);
+        }
       }
       case RESTART_FROM_COPY -> {
         if (sim.withProbability(0.15)) {
@@ -126,6 +144,9 @@ final class ServerCrashes {
 
   /** Lets the replica catch up. It receives nothing more until the next call. */
   void replicate() {
+    if (isolated && !primary.hasReplica) {
+      return;
+    }
     sim.log(primary + " replicates");
     replicaData = primary.copyData();
     replicaStream = primary.replicationId();
@@ -191,6 +212,46 @@ final class ServerCrashes {
         this::splitClients, () -> sim.clients.forEach(client -> redirect(client, noticeDelay())));
   }
 
+  private void isolate() {
+    previous.kill();
+    RedisProcess old = primary;
+    isolated = true;
+    old.hasReplica = false;
+    Optional<Holding> contested = workload.contestALock();
+    boolean holderStays = sim.withProbability(0.5);
+    Duration detection = Duration.ofSeconds(1).plus(sim.randomDuration(Duration.ofSeconds(4)));
+    for (Client client : sim.clients) {
+      boolean isHolder = contested.filter(it -> it.client().equals(client)).isPresent();
+      boolean stays = isHolder ? holderStays : sim.withProbability(holderStays ? 0.2 : 0.8);
+      sim.log(client.name() + (stays ? " is cut off with " : " loses ") + old);
+      Route route = client.routes().get(0);
+      var reachable = route.sentinelsName;
+      route.sentinelsName = reachable.and(server -> server != old);
+      if (!stays) {
+        route.cut(detection);
+      }
+      sim.schedule(
+          stays ? ISOLATION_TIME : detection,
+          () -> {
+            route.sentinelsName = reachable;
+            route.server = primary;
+            route.cut(Duration.ZERO);
+          });
+    }
+    sim.schedule(
+        detection.minusNanos(1),
+        () -> {
+          sim.log(old + " is replaced, and runs on");
+          startNext(replicaData, Duration.ofHours(1), new Lineage(replicaStream, true));
+        });
+    sim.schedule(
+        ISOLATION_TIME,
+        () -> {
+          old.kill();
+          isolated = false;
+        });
+  }
+
   private void limitOldPrimary(RedisProcess old) {
     Duration remaining = OLD_PRIMARY_LIMIT.minus(sim.randomDuration(OLD_PRIMARY_LIMIT));
     primary.onConnection = () -> sim.schedule(remaining, old::kill);
@@ -232,12 +293,13 @@ final class ServerCrashes {
   }
 
   private void observe(RedisProcess process) {
+    process.hasReplica = true;
     if (Long.getLong("seed") != null) {
       process.trace = sim::log;
     }
     process.onSessionOpened =
         () -> {
-          if (replicaWiped || !reliableNetwork) {
+          if (replicaWiped || replicatesSessions) {
             replicaWiped = false;
             replicate();
           }

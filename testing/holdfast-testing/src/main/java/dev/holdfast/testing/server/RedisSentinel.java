@@ -1,6 +1,7 @@
 package dev.holdfast.testing.server;
 
 import dev.holdfast.testing.process.Polling;
+import dev.holdfast.testing.proxy.Direction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -328,6 +329,13 @@ public final class RedisSentinel implements AutoCloseable {
     servers.stream().skip(1).forEach(this::stallReplication);
     // A sentinel begins by naming its connection.
     proxiedPort().proxy().blackHoleClients("sentinel-");
+  }
+
+  /** Slows the first primary's links to its replicas, the sentinels and its clients. */
+  public void delayFirstPrimary(Duration eachWay) {
+    for (Direction direction : Direction.values()) {
+      proxiedPort().proxy().delay(direction, eachWay);
+    }
   }
 
   private ProxiedPort proxiedPort() {
