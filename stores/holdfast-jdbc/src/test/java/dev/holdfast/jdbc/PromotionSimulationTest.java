@@ -57,6 +57,10 @@ import org.junit.jupiter.api.Timeout;
 class PromotionSimulationTest {
 
   private static final int SEEDS = Integer.getInteger("seeds", 60) / (Depth.isFull() ? 1 : 2);
+
+  /** How far to search for an event that a test needs, and that few seeds may lack. */
+  private static final int SEARCHED_SEEDS = 30;
+
   private static final Long REPLAY_SEED = Long.getLong("seed");
 
   /** The default's rules with shorter times, because waiters poll. Times are in milliseconds. */
@@ -122,19 +126,20 @@ class PromotionSimulationTest {
       assertThat(new Run(REPLAY_SEED, TTL).simulate().violations).isEmpty();
       return;
     }
-    Set<String> reclaimed = new TreeSet<>();
-    for (long seed = 1; seed <= SEEDS; seed++) {
+    Set<String> missing = new TreeSet<>(KINDS);
+    missing.add("lease time");
+    for (long seed = 1; seed <= SEEDS || (seed <= SEARCHED_SEEDS && !missing.isEmpty()); seed++) {
       Run run = new Run(seed, TTL).simulate();
       assertThat(run.violations).as("Replay with -Dseed=" + seed).isEmpty();
-      reclaimed.addAll(run.reclaimed);
+      missing.removeAll(run.reclaimed);
     }
-    assertThat(reclaimed).containsAll(KINDS).contains("lease time");
+    assertThat(missing).as("kinds of lease that were never reclaimed").isEmpty();
   }
 
   @Test
   void withoutThePause_theSameSeedsOverlap() {
     Set<Rule> unseen = EnumSet.of(Rule.EXCLUSION, Rule.CAPACITY);
-    for (long seed = 1; seed <= SEEDS && !unseen.isEmpty(); seed++) {
+    for (long seed = 1; seed <= SEARCHED_SEEDS && !unseen.isEmpty(); seed++) {
       unseen.removeAll(new Run(seed, 0).simulate().violations.keySet());
     }
     assertThat(unseen).as("rules that no seed has broken").isEmpty();
