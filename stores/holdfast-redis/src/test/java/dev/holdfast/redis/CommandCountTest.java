@@ -3,6 +3,7 @@ package dev.holdfast.redis;
 import static dev.holdfast.redis.Peer.tryOnceRequest;
 import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RenewAnswer;
@@ -53,6 +54,10 @@ class CommandCountTest {
     String uri = server.uri() + "?timeout=1m";
     a = Peer.connect(uri + "&longestTtl=30s", "a", Duration.ofMinutes(30));
     b = Peer.connect(uri + "&longestTtl=30s", "b", Duration.ofMinutes(30));
+    // Each client joins the common channel after its first session has opened.
+    await()
+        .until(() ->
+            raw.command("PUBSUB", "NUMSUB", "{hf:0}:c:db0").equals(List.of("{hf:0}:c:db0", 2L)));
     raw.resetStats();
   }
 

@@ -357,7 +357,7 @@ class DiagnosisTest {
 
       List<StoreFinding> findings = diagnose(group.uri() + "?longestTtl=0s");
       List<StoreFinding> findingsWithMinReplicas =
-          diagnose(group.uri() + "?minReplicas=1&minReplicasTimeout=10s");
+          diagnose(group.uri() + "?longestTtl=0s&minReplicas=1&minReplicasTimeout=10s");
 
       assertCheck(findings, "eviction", Status.OK, Status.OK, Status.UNSAFE);
       assertCheck(findings, "sentinel", Status.OK, Status.OK, Status.WARNING);

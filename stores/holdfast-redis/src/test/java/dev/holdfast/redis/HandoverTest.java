@@ -207,7 +207,8 @@ class HandoverTest {
   @Test
   @Tag("full")
   void extensionThatIsLostWhileTheOtherStoreOfAMoveResponds_isRepeated() throws Exception {
-    String options = "?ttl=10m&timeout=30s";
+    // A pause would outlast the lease, and hide whether the extension is stored.
+    String options = "?ttl=10m&timeout=30s&longestTtl=0s";
     try (RedisServer previous = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
         RedisServer next = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
         RawRedis nextAdmin = next.raw();

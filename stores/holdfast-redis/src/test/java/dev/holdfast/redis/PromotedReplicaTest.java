@@ -67,7 +67,7 @@ class PromotedReplicaTest {
   private void assertNoOverlapOn(RedisServer server, Lease absent) throws InterruptedException {
     try (Lease next =
             redis
-                .connect(server.uri() + OPTIONS, "rival")
+                .connect(server.uri() + OPTIONS + "&local=false", "rival")
                 .lock(absent.name())
                 .acquire(WAIT_TIMEOUT);
         RawRedis raw = server.raw()) {
@@ -141,10 +141,11 @@ class PromotedReplicaTest {
   }
 
   @Test
-  void withoutANewPrimary_closeAndShutdownGiveUp_andOnlyTheOptionMakesThemWait() throws Exception {
+  void withoutANewPrimary_closeAndShutdownGiveUp_andDoNotWaitWithoutGracePeriods()
+      throws Exception {
     TestClients.assertCanLock(redis.holder);
-    LockClient closing = redis.connect(redis.server.uri() + "?ttl=1h&longestTtl=1h", "closing");
-    LockClient plain = redis.connect(redis.server.uri() + "?ttl=1h", "plain");
+    LockClient closing = redis.connect(redis.server.uri() + "?ttl=1h", "closing");
+    LockClient plain = redis.connect(redis.server.uri() + "?ttl=1h&longestTtl=0s", "plain");
     TestClients.assertCanLock(closing);
     TestClients.assertCanLock(plain);
     redis.server.kill();

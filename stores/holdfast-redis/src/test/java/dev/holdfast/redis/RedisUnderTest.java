@@ -84,6 +84,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
             primary.close();
           });
       primary.awaitReplicas(1);
+      awaitFirstGrant(uri());
     }
 
     @Override
@@ -104,6 +105,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
     private Sentinel(RedisSentinel group) {
       super(group.uri(), List.of(group.primary()), group::close);
+      awaitFirstGrant(uri());
     }
   }
 
@@ -155,6 +157,13 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     this.uri = uri + (uri.contains("?") ? "&" : "?") + "connectTimeout=1m";
     this.primaries = primaries;
     this.shutdown = shutdown;
+  }
+
+  /** The contracts of a bare session do not wait for the pause after a first start. */
+  private static void awaitFirstGrant(String uri) {
+    try (LockClient client = LockClient.connect(uri)) {
+      client.lock("first").acquireAsync(TestClients.WAIT_TIMEOUT).join().close();
+    }
   }
 
   @Override

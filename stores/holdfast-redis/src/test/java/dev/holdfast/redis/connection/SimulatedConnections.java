@@ -93,7 +93,7 @@ public final class SimulatedConnections
           ServerInfo info = ServerInfo.parse(route.info());
           node.markVerified(
               info,
-              route.reportsEvictionPolicy() ? serverCheck.check(info, true) : List.of(),
+              info.evictionPolicy().isEmpty() ? List.of() : serverCheck.check(info, true),
               context.time().nanos());
           if (options.minReplicas() > 0) {
             node.setReplicationWaiter(

@@ -127,7 +127,7 @@ class PlannedWorkTest {
   @Tag("full")
   void firstPauseOfACluster_beginsInEveryShard_andSoDoesThatAfterAFailover() throws Exception {
     try (ClusterDeployment deployment = new ClusterDeployment(ofSeconds(5), 1);
-        LockClient client = LockClient.connect(deployment.uri() + "?ttl=10s&longestTtl=10s")) {
+        LockClient client = LockClient.connect(deployment.uri() + "?local=false")) {
       AtomicLong pausedNanos = new AtomicLong();
       client.addListener(
           new LockListener() {
@@ -163,7 +163,7 @@ class PlannedWorkTest {
             .atMost(WAIT)
             .pollDelay(Duration.ZERO)
             .untilAsserted(() -> {
-              assertThat(raw.command("HGET", roster, "#")).as(roster).asString().startsWith(runId);
+              assertThat(raw.command("HGET", roster, "#")).as(roster).asString().contains(runId);
               assertThat(raw.command("HGET", keys.sessions(), "@")).isNull();
             });
       }

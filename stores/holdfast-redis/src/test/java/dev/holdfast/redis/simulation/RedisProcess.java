@@ -40,7 +40,8 @@ final class RedisProcess extends SimulatedServer {
   /** Whether a replica acknowledges the stream, as it does once a second. */
   boolean hasReplica;
 
-  String evictionPolicy = "noeviction";
+  /** Clients check the server only if it reports one. */
+  String evictionPolicy = "";
 
   private final VirtualRedis redis;
   private final VirtualTime time;

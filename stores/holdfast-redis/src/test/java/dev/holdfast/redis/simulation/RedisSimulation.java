@@ -117,7 +117,7 @@ final class RedisSimulation implements AutoCloseable {
     LockStore store = Stores.create(uri, context);
     long seed = random.nextLong();
     SimulatedConnections.install(store, context, routes, seed);
-    if (uri.startsWith(SENTINEL)) {
+    if (uri.startsWith(SENTINEL) || uri.startsWith("redis-cluster")) {
       SimulatedSentinels.install(store, routes.get(0));
     }
     if (store.keepsOrder()) {

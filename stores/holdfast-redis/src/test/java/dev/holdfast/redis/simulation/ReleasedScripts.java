@@ -15,6 +15,7 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -24,6 +25,13 @@ import java.util.concurrent.ConcurrentHashMap;
 final class ReleasedScripts extends URLClassLoader {
 
   private static final Map<Release, ReleasedScripts> LOADED = new ConcurrentHashMap<>();
+
+  /** Scripts that the release had under another number, with the same arguments. */
+  private static final Map<String, String> RENAMED =
+      Map.of("await-grace-3.lua", "await-grace-2.lua");
+
+  /** Libraries that the release did not have. */
+  private static final Set<String> ADDED = Set.of("roster.lua");
 
   private final Release release;
   private final Map<Script, String> texts = new ConcurrentHashMap<>();
@@ -57,7 +65,8 @@ final class ReleasedScripts extends URLClassLoader {
       Method text = linker.getDeclaredMethod("text");
       load.setAccessible(true);
       text.setAccessible(true);
-      return (String) text.invoke(load.invoke(null, script.file()));
+      return (String)
+          text.invoke(load.invoke(null, RENAMED.getOrDefault(script.file(), script.file())));
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(
           "Linking " + script + " of " + release.number() + " failed", e);
@@ -66,6 +75,9 @@ final class ReleasedScripts extends URLClassLoader {
 
   @Override
   public InputStream getResourceAsStream(String name) {
+    if (ADDED.stream().anyMatch(name::endsWith)) {
+      return InputStream.nullInputStream();
+    }
     try (LineProcess git = show(name)) {
       assertThat(git.awaitExit(Duration.ofMinutes(1))).as(name).isZero();
       return new ByteArrayInputStream(String.join("\n", git.lines()).getBytes(UTF_8));

@@ -104,10 +104,6 @@ public final class Route {
     return connected;
   }
 
-  public boolean reportsEvictionPolicy() {
-    return info().contains("maxmemory_policy");
-  }
-
   public String info() {
     return rewriteInfo.apply(server.info());
   }

@@ -12,7 +12,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** The sentinels, as one client reaches them. Its {@link Route} decides what they answer. */
+/**
+ * The sentinels, or the primaries of a Cluster, as one client reaches them. Its {@link Route}
+ * decides what they answer.
+ */
 final class SimulatedSentinels implements PrimaryLocator, Witnesses {
 
   private final Route route;
