@@ -157,6 +157,8 @@ class LossyPromotionTest {
     leases.add(former.readWriteLock("read").readLock().acquire(WAIT));
     leases.add(holder.lock("leased").leaseTime(Duration.ofMinutes(5)).acquire(WAIT));
     Permits permits = holder.semaphore("permits").acquire(2);
+    holder.semaphore("late").trySetPermits(3);
+    Permits withoutCount = holder.semaphore("late").acquire(2);
     CompletableFuture<Lease> waiter = former.lock("n0").acquireAsync(WAIT);
     promote();
 
@@ -165,6 +167,9 @@ class LossyPromotionTest {
     DistributedSemaphore semaphore = rival.semaphore("permits");
     assertThat(semaphore.availablePermits()).isOne();
     assertThat(permits.isHeld()).isTrue();
+    assertThat(rival.semaphore("late").trySetPermits(3)).isTrue();
+    assertThat(rival.semaphore("late").availablePermits()).isOne();
+    assertThat(withoutCount.isHeld()).isTrue();
     assertThat(waiter).isNotDone();
     leases.get(0).close();
     assertThat(TestSession.await(waiter).fencingToken())

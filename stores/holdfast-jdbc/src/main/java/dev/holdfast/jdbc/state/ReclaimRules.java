@@ -33,7 +33,6 @@ public final class ReclaimRules {
   public static boolean isReclaimable(Row row, Entry grant, long now) {
     return versionBeforePause(row) < grant.sequence()
         && !grant.isPastDeadline(now)
-        && (row.key().isLock() || row.header().has(PermitRules.PERMITS))
         && row.entries().stream()
             .noneMatch(
                 other -> conflict(row.key(), grant, other) && other.sequence() > grant.sequence());
@@ -47,7 +46,7 @@ public final class ReclaimRules {
 
   /**
    * Restores a {@linkplain #isReclaimable reclaimable} grant. Earlier holders that conflict with it
-   * had given way. Permits may exceed their count until the lost releases are repeated.
+   * had given way. Permits need no count, and may exceed it until the lost releases are repeated.
    */
   public static void reclaim(MutableRow row, Entry grant) {
     boolean exclusive = grant.units() == Request.ALL;
