@@ -70,16 +70,19 @@ final class Semaphores {
   }
 
   private Optional<Permits> tryAcquire(LockedCall call, Wait wait) throws InterruptedException {
-    if (totals.isSet(call)) {
+    boolean known = totals.isSet(call);
+    while (known || setTotal(call, wait.remaining())) {
       try {
-        return semaphore(call).tryAcquire(1, call.waitFor());
+        return semaphore(call).tryAcquire(1, known ? call.waitFor() : wait.remaining());
       } catch (PermitsNotSetException deleted) {
+        if (!known && wait.remaining().isZero()) {
+          throw deleted;
+        }
         LOGGER.log(Level.DEBUG, "The total has disappeared from the store", deleted);
+        known = false;
       }
     }
-    return setTotal(call, wait.remaining())
-        ? semaphore(call).tryAcquire(1, wait.remaining())
-        : Optional.empty();
+    return Optional.empty();
   }
 
   /** Requests a permit without blocking. Cancelling the future withdraws the request. */
@@ -105,7 +108,8 @@ final class Semaphores {
             if (!result.complete(new PermitLease(permit))) {
               var unusedRelease = permit.closeAsync();
             }
-          } else if (isFirstRequest && failure instanceof PermitsNotSetException) {
+          } else if (failure instanceof PermitsNotSetException
+              && (isFirstRequest || !wait.remaining().isZero())) {
             setTotalAndRequest(wait, result);
           } else {
             result.completeExceptionally(failure);

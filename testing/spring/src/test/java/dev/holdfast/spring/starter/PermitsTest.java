@@ -193,6 +193,25 @@ class PermitsTest {
     }
   }
 
+  /** Each call is the first with this name in its instance, and so has only just set the total. */
+  @Test
+  void totalThatIsLostDuringAWait_isSetAgain() throws InterruptedException {
+    DistributedSemaphore semaphore = semaphore("lost");
+    semaphore.trySetPermits(3);
+    List<CompletableFuture<String>> calls;
+    try (var all = semaphore.acquire(3)) {
+      calls =
+          List.of(
+              inNewThread(() -> exports(0).run("lost", () -> "done")),
+              exports(1).reactive("lost", Mono.just("done")).toFuture());
+      await().until(() -> semaphore.inspect().queue().size() == 2);
+      assertThat(semaphore.delete()).isTrue();
+      await().until(() -> semaphore.inspect().queue().size() == 2);
+    }
+
+    assertThat(calls).map(CompletableFuture::join).containsOnly("done");
+  }
+
   @Test
   void cancelledPublishers_leaveNoPermitHeld() {
     AtomicInteger started = new AtomicInteger();
