@@ -66,8 +66,7 @@ class RedisDetailsAutoConfigurationTest {
             })
         .run(it -> {
           StoreChoice choice = it.getBean(StoreChoice.class);
-          assertThat(choice.withLocalContainer(choice.get(), it.getBeanFactory()).url())
-              .isEqualTo(url);
+          assertThat(choice.withLocal(choice.get(), it.getBeanFactory()).url()).isEqualTo(url);
         });
   }
 

@@ -202,10 +202,7 @@ public class HoldfastAutoConfiguration {
           client = sql.connect(store, name, properties.failFast(), settings);
         } else {
           String url =
-              choice
-                  .withLocalContainer(withLayout, beans)
-                  .withEviction(properties.redis().eviction())
-                  .url();
+              choice.withLocal(withLayout, beans).withEviction(properties.redis().eviction()).url();
           Function<Boolean, LockClient> connect =
               lazy -> settings.apply(LockClient.builder(url).lazyConnect(lazy)).connect();
           client =

@@ -120,13 +120,16 @@ public record HoldfastProperties(
    *     Setting it to native also suppresses the warning about a RedissonClient bean.
    * @param longestTtl Session TTL for which a crash of Redis can pause grants. Defaults to 30s, or
    *     the longest in use; 0 turns the pause off. Overrides the option in the address.
+   * @param local Whether an empty server that has just started grants locks within 3s. Defaults to
+   *     true for a loopback address or a service connection. Overrides the option in the address.
    */
   public record Redis(
       @DefaultValue("0") int minReplicas,
       @DefaultValue("1s") Duration minReplicasTimeout,
       @Nullable Eviction eviction,
       @Nullable Layout layout,
-      @Nullable Duration longestTtl) {}
+      @Nullable Duration longestTtl,
+      @Nullable Boolean local) {}
 
   /** How locks are stored in Redis. */
   public enum Layout {

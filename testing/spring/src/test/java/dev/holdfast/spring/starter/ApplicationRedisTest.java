@@ -71,8 +71,7 @@ class ApplicationRedisTest {
     try (RedisServer redis = RedisServer.builder().firstStart().start();
         var raw = redis.raw()) {
       runner(redis)
-          .withPropertyValues(
-              "holdfast.redis.longest-ttl=1h", "holdfast.url=" + redis.uri() + "?local=false")
+          .withPropertyValues("holdfast.redis.longest-ttl=1h", "holdfast.redis.local=false")
           .run(context -> {
             var lease = context.getBean(LockClient.class).lock("n").acquireAsync();
 

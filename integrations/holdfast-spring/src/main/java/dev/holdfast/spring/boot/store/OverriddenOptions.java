@@ -30,6 +30,7 @@ public record OverriddenOptions(Store store) {
     HoldfastProperties.Redis redis = properties.redis();
     if (store.supportsRedissonLayout()) {
       compare("redis.layout", redis.layout(), "layout");
+      compare("redis.local", redis.local(), "local");
     }
     if (store.isRedis()) {
       compare("redis.eviction", redis.eviction(), "eviction");

@@ -227,13 +227,20 @@ public record StoreChoice(
   }
 
   /**
-   * Marks a container behind one of Boot's service connections as local. It is new at every start,
-   * and its address is not a loopback one if Docker runs elsewhere.
+   * Applies {@code holdfast.redis.local}. Without it, a container behind one of Boot's service
+   * connections is local: it is new at every start, and its address is not a loopback one if Docker
+   * runs elsewhere.
    */
-  public Store withLocalContainer(Store store, ConfigurableListableBeanFactory beans) {
+  public Store withLocal(Store store, ConfigurableListableBeanFactory beans) {
+    if (!store.supportsRedissonLayout()) {
+      return store;
+    }
+    Boolean local = properties.redis().local();
+    if (local != null) {
+      return store.with("local", local.toString());
+    }
     boolean container =
-        store.supportsRedissonLayout()
-            && details.getIfAvailable() == null
+        details.getIfAvailable() == null
             && properties.url() == null
             && Stream.of(beans.getDependenciesForBean("holdfastRedisDetails"))
                 .filter(beans::containsBeanDefinition)
