@@ -51,7 +51,7 @@ public final class LeaseWarnings {
     warn(
         context.logs().reclaimed(),
         lease,
-        "was reclaimed: the store had lost it in a restart or failover. It stays held.",
+        "was reclaimed: the store had lost it in a restart, failover or flush. It stays held.",
         null);
     context
         .callbacks()

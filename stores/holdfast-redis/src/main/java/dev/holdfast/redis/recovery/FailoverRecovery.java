@@ -205,7 +205,7 @@ final class FailoverRecovery {
     Optional<Duration> certain =
         grant.request().leaseTime().map(time -> time.minus(time.dividedBy(50)));
     if (certain.isPresent()
-        && !shard.outlastsOldPrimary(certain.get(), ttl)
+        && !shard.leaseTimeOutlastsOldPrimary(certain.get(), ttl)
         && shard.crashDetector.oldPrimaryMayRun(connection)) {
       session.endingSoon().add(request.id());
     }

@@ -2,7 +2,6 @@ package dev.holdfast.redis.recovery;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.ConnectionDownException;
-import dev.holdfast.redis.grace.GracePeriod;
 import dev.holdfast.redis.script.ScriptResult;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.RedisSession;
@@ -44,8 +43,8 @@ public final class SessionReattachment {
     if (attaching.serverIdentity().equals(attaching.connection().serverIdentity())) {
       resumeOnSameServer(attaching);
     } else if (!shard.crashDetector.oldPrimaryMayRun(attaching.connection())
-        || GracePeriod.outlastsOldPrimary(
-            session.renewalSlack().remainingOnServer(session.ttl()))) {
+        || shard.sessionOutlastsOldPrimary(
+            session.renewalSlack().remainingOnServer(session.ttl()), session.ttl())) {
       recoverAfterFailover(attaching);
     } else {
       // Its leases stay valid until the client ends the session, which then reports it.

@@ -130,11 +130,24 @@ public final class ShardContext {
 
   /**
    * Whether a lease time is so long that nobody accepts its lock from an old primary when it ends.
-   * A client that is cut off with that primary accepts grants until its session becomes suspect.
    */
-  public boolean outlastsOldPrimary(Duration leaseTime, Duration ttl) {
-    return GracePeriod.outlastsOldPrimary(leaseTime)
-        && (!confirmsPrimary || leaseTime.compareTo(ttl.dividedBy(2)) > 0);
+  public boolean leaseTimeOutlastsOldPrimary(Duration remaining, Duration ttl) {
+    return GracePeriod.outlastsOldPrimary(remaining)
+        && (!confirmsPrimary || outlastsConfirmations(remaining, ttl));
+  }
+
+  /**
+   * The same for a session. Either limit is enough here, because giving up a session ends all its
+   * leases.
+   */
+  public boolean sessionOutlastsOldPrimary(Duration remaining, Duration ttl) {
+    return GracePeriod.outlastsOldPrimary(remaining)
+        || (confirmsPrimary && outlastsConfirmations(remaining, ttl));
+  }
+
+  /** A client that stays with an old primary accepts its grants until its session is suspect. */
+  private static boolean outlastsConfirmations(Duration remaining, Duration ttl) {
+    return remaining.compareTo(ttl.dividedBy(2)) > 0;
   }
 
   /**

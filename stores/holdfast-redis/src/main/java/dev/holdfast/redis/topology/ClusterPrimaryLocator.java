@@ -178,7 +178,14 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
               }
             });
       }
-      return primaries.isEmpty() ? CompletableFuture.completedFuture(false) : confirmed;
+      return (primaries.isEmpty() ? CompletableFuture.completedFuture(false) : confirmed)
+          .thenApply(majority -> {
+            if (!majority) {
+              // The others may have left the Cluster. A primary that is cut off still lists them.
+              querySlots(server).thenAccept(map -> latestMap = map);
+            }
+            return majority;
+          });
     }
 
     private CompletionStage<Boolean> vote(Endpoint witness, Endpoint server) {

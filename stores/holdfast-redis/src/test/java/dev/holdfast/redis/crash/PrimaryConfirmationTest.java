@@ -11,6 +11,8 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -190,6 +192,34 @@ class PrimaryConfirmationTest {
 
       assertStaysHeld(lease);
       assertThat(withoutSession.lock(TAG + "free").tryAcquire(Duration.ZERO)).isPresent();
+    }
+  }
+
+  @Test
+  @Tag("full")
+  void primariesThatHaveLeftTheCluster_areNoLongerAsked() throws Exception {
+    try (ClusterDeployment deployment = new ClusterDeployment(WAIT, 1);
+        Fleet fleet = Fleet.of(deployment, TTL, "")) {
+      RedisCluster cluster = deployment.cluster();
+      RedisServer last = deployment.firstPrimary();
+      for (int shard = 0; shard < ShardKeys.shardCount(true); shard++) {
+        String key = ShardKeys.inCluster("hf", shard).sessions();
+        RedisServer owner = cluster.primaryOf(key).orElseThrow();
+        if (!owner.equals(last)) {
+          cluster.slotMigration(key, owner, last).begin().complete();
+        }
+      }
+      Lease lease = fleet.connect("holder").lock("n").acquire(WAIT);
+      for (RedisServer server : cluster.primaries()) {
+        if (!server.equals(last)) {
+          String id = RedisCluster.id(server);
+          server.kill();
+          Deployment.command(last, "CLUSTER", "FORGET", id);
+        }
+      }
+      deployment.replicas().forEach(RedisServer::kill);
+
+      assertStaysHeld(lease);
     }
   }
 

@@ -89,6 +89,15 @@ class SentinelRulesTest extends NativeScenario {
   }
 
   @Test
+  void shortestTtl_survivesAPlannedFailover() {
+    Lease lease = acquire(connect(ofSeconds(3)), "n");
+    failOver(server.copyData());
+    sim.time.advance(WAIT);
+
+    assertThat(lease.isHeld()).isTrue();
+  }
+
+  @Test
   void healthyReplica_confirmsEveryRenewal_andGrantsNeedNothingMore() {
     Client client = connect(TTL);
     Lease lease = acquire(client, "n");
