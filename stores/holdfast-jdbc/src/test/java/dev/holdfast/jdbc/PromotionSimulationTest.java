@@ -12,7 +12,6 @@ import dev.holdfast.LockKind;
 import dev.holdfast.LockListener;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.tck.time.VirtualTime;
-import dev.holdfast.testing.Depth;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.math.BigDecimal;
@@ -51,12 +50,12 @@ import org.junit.jupiter.api.Timeout;
  * <p>One MariaDB server plays all primaries. A promotion restores a copy of the tables and changes
  * {@code server_id}, and {@code SET timestamp} makes the server follow the virtual clock.
  */
-@Tag("slow")
+@Tag("full")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class PromotionSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("seeds", 60) / (Depth.isFull() ? 1 : 2);
+  private static final int SEEDS = Integer.getInteger("seeds", 60);
 
   /** How far to search for an event that a test needs, and that few seeds may lack. */
   private static final int SEARCHED_SEEDS = 30;

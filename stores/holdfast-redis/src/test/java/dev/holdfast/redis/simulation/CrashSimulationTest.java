@@ -155,6 +155,7 @@ class CrashSimulationTest {
   }
 
   @Test
+  @Tag("full")
   void defaultAddress_flushesOnAFaultyNetwork_allowNoOverlap() {
     assertKept(
         new Scenario("", Network.FAULTY, List.of(Kind.FLUSH, Kind.FLUSH, Kind.EMPTY_RESTART)),

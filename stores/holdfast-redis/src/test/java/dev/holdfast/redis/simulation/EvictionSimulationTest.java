@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Nothing tells clients of an eviction, so only refusing the server prevents two holders. */
-class EvictionTest extends NativeScenario {
+class EvictionSimulationTest extends NativeScenario {
 
   private CompletableFuture<Lease> acquire(String options) {
     Client client = sim.connect("redis", options, TTL);
