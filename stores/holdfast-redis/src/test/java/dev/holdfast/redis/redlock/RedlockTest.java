@@ -244,17 +244,21 @@ class RedlockTest {
             LockClient.builder(nodes.uri("&ttl=30s&nodeTimeout=8s&timeout=4m"))
                 .time(time, time)
                 .connect()) {
+      // The node then has only the acquire script, so the client must send the release again.
+      nodes.command(4, "SCRIPT", "FLUSH");
       client.lock("warm").lock();
-      client.lock("warm").unlock();
+      await().until(() -> nodes.countWithKey("warm") == 5);
       nodes.get(4).pause();
       try (var noTimeouts = time.pauseTimers()) {
         client.lock("p").lock();
         client.lock("p").unlock();
+      } finally {
+        nodes.get(4).resume();
       }
-    } finally {
-      nodes.get(4).resume();
+      await().until(() -> nodes.value(4, "holdfast:fence:p") != null);
+      await().until(() -> nodes.countWithKey("p") == 0);
+      client.lock("warm").unlock();
     }
-    await().until(() -> nodes.countWithKey("p") == 0);
   }
 
   @Test
