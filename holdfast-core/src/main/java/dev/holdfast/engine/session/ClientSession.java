@@ -70,8 +70,9 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
   private final Consumer<ClientSession> onEnd;
   private final SessionMembers members = new SessionMembers();
   private final AtomicReference<@Nullable FinalState> finalState = new AtomicReference<>();
-  // Set while a suspect session is being verified, so that verification starts only once.
-  private final AtomicBoolean verifying = new AtomicBoolean();
+  // Set while a suspect session is being verified, so that verification starts only once. The id
+  // changes if the store reclaims the session on another server.
+  private final AtomicReference<@Nullable String> suspectId = new AtomicReference<>();
   // Set while a check for a refusal is scheduled.
   private final AtomicBoolean watching = new AtomicBoolean();
   // Written by the store's event thread and read anywhere. It only decides when to retry, so a
@@ -206,23 +207,25 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
    * once until a renewal succeeds.
    */
   private void verifySoon() {
-    if (verifying.compareAndSet(false, true)) {
+    if (suspectId.get() == null && suspectId.compareAndSet(null, store.id())) {
       var _ = context.scheduler().schedule(this::verify, 0);
     }
   }
 
   private void verify() {
-    if (finalState.get() != null || !verifying.get()) {
+    String id = suspectId.get();
+    if (finalState.get() != null || id == null) {
       return;
     }
     LOGGER.log(
         Level.WARNING,
         "Session {0} in {1} is suspect: no renewal was confirmed for half of its TTL, or the"
-            + " machine was suspended. It is lost in {2} unless the store confirms it.",
-        store.id(),
+            + " machine was suspended. It is lost in {2} unless the store confirms it.{3}",
+        id,
         context.store().address(),
         DurationText.of(
-            Duration.ofMillis(Math.max(0, remainingNanos(context.time().nanos())) / 1_000_000)));
+            Duration.ofMillis(Math.max(0, remainingNanos(context.time().nanos())) / 1_000_000)),
+        renewer.describeFailure());
     renewer.renewNow();
     members.all().forEach(SessionMember::onSuspect);
   }
@@ -279,11 +282,12 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
     stop();
     LOGGER.log(
         Level.WARNING,
-        "Session {0} in {1} is lost ({2}); requests affected: {3}",
+        "Session {0} in {1} is lost ({2}); requests affected: {3}.{4}",
         store.id(),
         context.store().address(),
         reason,
-        members.size());
+        members.size(),
+        renewer.describeFailure());
     context.callbacks().notifyListeners(listener -> listener.onSessionLost(reason));
     members.notifyLost(reason);
     // If the store still has the session, other clients should not have to wait for its TTL.
@@ -353,8 +357,14 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
     if (!clock.confirm(sentNanos, sentWallMillis)) {
       return false;
     }
-    if (verifying.getAndSet(false)) {
-      LOGGER.log(Level.INFO, "Session {0} is confirmed again", store.id());
+    String formerId = suspectId.getAndSet(null);
+    if (formerId != null) {
+      String id = store.id();
+      LOGGER.log(
+          Level.INFO,
+          "Session {0} is confirmed again{1}",
+          formerId,
+          id.equals(formerId) ? "" : ", as session " + id);
     }
     for (SessionMember member : members.all()) {
       member.onConfirmed();

@@ -1,11 +1,13 @@
 package dev.holdfast.engine.session;
 
+import dev.holdfast.HoldfastException;
 import dev.holdfast.engine.flight.FlightEvents;
 import dev.holdfast.engine.time.TimerSlot;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -50,8 +52,8 @@ final class SessionRenewer {
   private boolean stopped;
   // Guarded by mutex: attempts without a response.
   private int inFlight;
-  // Guarded by mutex: whether the last completed attempt failed.
-  private boolean failed;
+  // Written under mutex and read anywhere: the failure of the last completed attempt, if any.
+  private volatile @Nullable Throwable lastFailure;
   // Guarded by mutex: readings of both clocks, taken at the start and at each attempt. Readings
   // that are no longer needed are dropped.
   private final Deque<ClockReading> readings = new ArrayDeque<>();
@@ -112,6 +114,15 @@ final class SessionRenewer {
     attempt();
   }
 
+  /** Returns a sentence to append to a log message; empty unless the last attempt failed. */
+  String describeFailure() {
+    Throwable failure = lastFailure;
+    // Only the messages of our own exceptions are known to contain no secret.
+    return failure != null && Futures.cause(failure) instanceof HoldfastException own
+        ? " The last renewal failed: " + own.getMessage()
+        : "";
+  }
+
   void stop() {
     mutex.lock();
     try {
@@ -130,7 +141,7 @@ final class SessionRenewer {
       if (stopped) {
         return;
       }
-      firstOfPeriod = inFlight == 0 && !failed;
+      firstOfPeriod = inFlight == 0 && lastFailure == null;
       inFlight++;
       sent = readClocks();
       readings.addLast(sent);
@@ -148,7 +159,7 @@ final class SessionRenewer {
     mutex.lock();
     try {
       inFlight--;
-      failed = failure != null;
+      lastFailure = failure;
       if (stopped) {
         return;
       }

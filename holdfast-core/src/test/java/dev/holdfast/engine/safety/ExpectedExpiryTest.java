@@ -11,11 +11,6 @@ import dev.holdfast.Permits;
 import dev.holdfast.store.support.KeepableLease;
 import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.logging.Handler;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,43 +20,24 @@ class ExpectedExpiryTest extends SafetyFixture {
 
   private static final Duration LEASE_TIME = ofSeconds(3);
 
-  private final Logger logger = Logger.getLogger("dev.holdfast.lease");
-  private final List<String> warnings = new CopyOnWriteArrayList<>();
-  private final Handler handler =
-      new Handler() {
-        @Override
-        public void publish(LogRecord entry) {
-          // Other tests share the logger.
-          if (entry.getMessage().contains(spaceName)) {
-            warnings.add(entry.getMessage());
-          }
-        }
-
-        @Override
-        public void flush() {}
-
-        @Override
-        public void close() {}
-      };
-
+  private final ThreadLog log = new ThreadLog("dev.holdfast.lease");
   private final Lease lease = acquire(client.lock(spaceName).leaseTime(LEASE_TIME));
   private final ManagedLease managed = (ManagedLease) ((ManagedLease) lease).uncloseable();
 
   @BeforeEach
   void watch() {
-    logger.addHandler(handler);
     lease.onLost(() -> endings.add("callback"));
     managed.keepFor(ofMinutes(1));
   }
 
   @AfterEach
   void stopWatching() {
-    logger.removeHandler(handler);
+    log.close();
   }
 
   private void assertExpiryWasReported() {
     assertThat(endings).containsExactlyInAnyOrder("callback", "EXPIRED");
-    assertThat(warnings).hasSize(1);
+    assertThat(log.messages()).hasSize(1);
   }
 
   @Test
@@ -75,7 +51,7 @@ class ExpectedExpiryTest extends SafetyFixture {
     lease.onLost(() -> endings.add("late callback"));
     managed.startBlockingClose().run();
     assertThat(endings).containsExactly("released");
-    assertThat(warnings).isEmpty();
+    assertThat(log.messages()).isEmpty();
   }
 
   @Test
@@ -84,7 +60,7 @@ class ExpectedExpiryTest extends SafetyFixture {
     time.pause(LEASE_TIME);
     lease.close();
     assertThat(endings).containsExactly("released");
-    assertThat(warnings).isEmpty();
+    assertThat(log.messages()).isEmpty();
   }
 
   @Test
@@ -129,6 +105,6 @@ class ExpectedExpiryTest extends SafetyFixture {
     endSessions();
     time.advance(ofSeconds(30));
     assertThat(endings).containsExactlyInAnyOrder("callback", "STORE_SAID");
-    assertThat(warnings).hasSize(1);
+    assertThat(log.messages()).hasSize(1);
   }
 }
