@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -48,10 +47,8 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
   private final AtomicReference<@Nullable CompletableFuture<SlotMap>> latestQuery =
       new AtomicReference<>();
 
+  private final ClusterWitnesses witnesses = new ClusterWitnesses(this::querySlots);
   private final PrimaryConfirmation confirmation;
-
-  // Written by whichever reply is the latest.
-  private volatile SlotMap latestMap = new SlotMap(List.of(), Set.of());
 
   public ClusterPrimaryLocator(
       OneShotQueries queries, RedisErrors errors, StoreContext context, List<Endpoint> seeds) {
@@ -59,7 +56,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
     this.errors = errors;
     this.scheduler = context.scheduler();
     this.seeds = seeds;
-    this.confirmation = new PrimaryConfirmation(new Primaries(), errors, context);
+    this.confirmation = new PrimaryConfirmation(witnesses, errors, context);
   }
 
   @Override
@@ -119,7 +116,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
             if (failure != null) {
               candidate.completeExceptionally(failure);
             } else {
-              latestMap = map;
+              witnesses.onSlotMap(map);
               candidate.complete(map);
             }
           });
@@ -133,7 +130,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
    * outdated server first.
    */
   private List<Endpoint> candidates() {
-    Set<Endpoint> all = new LinkedHashSet<>(latestMap.servers());
+    Set<Endpoint> all = new LinkedHashSet<>(witnesses.knownServers());
     all.addAll(seeds);
     List<Endpoint> shuffled = new ArrayList<>(all);
     Collections.shuffle(shuffled);
@@ -157,60 +154,5 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
   @Override
   public CompletionStage<Void> close() {
     return CompletableFuture.completedFuture(null);
-  }
-
-  /** A failover needs the votes of most primaries, and the winner announces itself at once. */
-  private final class Primaries implements Witnesses {
-
-    @Override
-    public CompletionStage<Boolean> confirm(Endpoint server) {
-      Set<Endpoint> primaries = latestMap.primaries();
-      CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
-      AtomicInteger votes = new AtomicInteger();
-      AtomicInteger pending = new AtomicInteger(primaries.size());
-      for (Endpoint witness : primaries) {
-        vote(witness, server)
-            .thenAccept(named -> {
-              if (named && votes.incrementAndGet() > primaries.size() / 2) {
-                confirmed.complete(true);
-              } else if (pending.decrementAndGet() == 0) {
-                confirmed.complete(false);
-              }
-            });
-      }
-      return (primaries.isEmpty() ? CompletableFuture.completedFuture(false) : confirmed)
-          .thenApply(majority -> {
-            if (!majority) {
-              // The others may have left the Cluster. A primary that is cut off still lists them.
-              querySlots(server).thenAccept(map -> latestMap = map);
-            }
-            return majority;
-          });
-    }
-
-    private CompletionStage<Boolean> vote(Endpoint witness, Endpoint server) {
-      // The server has just accepted a write.
-      return witness.equals(server)
-          ? CompletableFuture.completedFuture(true)
-          : querySlots(witness)
-              .thenApply(map -> {
-                boolean named = map.replicasOf(server).isPresent();
-                if (named) {
-                  latestMap = map;
-                }
-                return named;
-              })
-              .exceptionally(unreachable -> false);
-    }
-
-    @Override
-    public int replicasOf(Endpoint server) {
-      return latestMap.replicasOf(server).orElse(1);
-    }
-
-    @Override
-    public String describeMissingVotes() {
-      return "a majority of the Cluster's primaries confirm that it is a primary";
-    }
   }
 }
