@@ -94,7 +94,8 @@ class GuaranteedRestartTest {
       redis.proxy.restore();
 
       redis.assertLost(leases);
-      assertThat(log.messages()).anyMatch(line -> line.contains("3s or less of its TTL left"));
+      assertThat(log.messages())
+          .anyMatch(line -> line.matches(".*with only \\d\\S*s of its TTL left.*"));
     }
   }
 

@@ -7,6 +7,7 @@ import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.RedisSession;
 import dev.holdfast.redis.session.SessionState;
 import dev.holdfast.redis.session.ShardContext;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.Scheduler;
 import java.lang.System.Logger;
@@ -42,17 +43,20 @@ public final class SessionReattachment {
   public void start(SessionState attaching) {
     if (attaching.serverIdentity().equals(attaching.connection().serverIdentity())) {
       resumeOnSameServer(attaching);
-    } else if (!shard.crashDetector.oldPrimaryMayRun(attaching.connection())
-        || shard.sessionOutlastsOldPrimary(
-            session.renewalSlack().remainingOnServer(session.ttl()), session.ttl())) {
+      return;
+    }
+    Duration remaining = session.renewalSlack().remainingOnServer(session.ttl());
+    if (!shard.crashDetector.oldPrimaryMayRun(attaching.connection())
+        || shard.sessionOutlastsOldPrimary(remaining, session.ttl())) {
       recoverAfterFailover(attaching);
     } else {
       // Its leases stay valid until the client ends the session, which then reports it.
       LOGGER.log(
           Level.WARNING,
-          "Session {0} will expire: it reached a new server with 3s or less of its TTL left, so the"
+          "Session {0} will expire: it reached a new server with only {1} of its TTL left, so the"
               + " old one could grant its locks. A longer TTL survives longer outages.",
-          attaching.id());
+          attaching.id(),
+          DurationText.of(remaining.isNegative() ? Duration.ZERO : remaining));
     }
   }
 
