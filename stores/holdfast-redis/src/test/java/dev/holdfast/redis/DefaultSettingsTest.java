@@ -208,6 +208,7 @@ class DefaultSettingsTest {
 
     LockClient rival = redis.rival();
     TestClients.assertCanLock(rival);
+    assertThat(rival.semaphore("s").inspect().holders()).hasSize(1);
     assertThat(rival.semaphore("s").trySetPermits(3)).isTrue();
     assertThat(permits.isHeld()).isTrue();
     assertThat(rival.semaphore("s").availablePermits()).isEqualTo(1);
