@@ -182,6 +182,7 @@ class CallbackThreadsTest {
         assertThat(locked).succeedsWithin(TIMEOUT).isEqualTo(true);
       } finally {
         testEnded.countDown();
+        client.shutdown(Duration.ZERO);
       }
     }
   }

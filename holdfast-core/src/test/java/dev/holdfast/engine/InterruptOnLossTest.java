@@ -43,7 +43,8 @@ class InterruptOnLossTest {
   @AfterEach
   void close() {
     unblocked.complete(true);
-    client.close();
+    // close() would wait for the locks that the tests' threads keep.
+    client.shutdown(Duration.ZERO);
     operator.close();
   }
 

@@ -38,8 +38,9 @@ class WaiterScalingTest {
   @AfterEach
   void close() {
     cancelWaiters(waiters);
-    time.run(client::close);
-    time.run(other::close);
+    // close() would wait for the leases that the tests keep.
+    time.run(() -> client.shutdown(Duration.ZERO));
+    time.run(() -> other.shutdown(Duration.ZERO));
   }
 
   private void enqueue(DistributedLock lock, int count) {

@@ -178,7 +178,7 @@ class RotationTest {
                 .version(RedisVersion.DISTRIBUTION.assumeAvailable())
                 .tlsWithClientCertificates(files)
                 .start();
-        LockClient client = lenientBuilder(server.uri() + options).connect();
+        LockClient client = lenientBuilder(server.uri() + options + "&longestTtl=0s").connect();
         LockClient plainFormatClient =
             lenientBuilder("rediss-plain://" + hostAndPort(server) + options).connect();
         Lease lease = client.lock("n").acquire(WAIT_TIMEOUT)) {

@@ -80,7 +80,11 @@ class LocksEndpointTest {
   @Tag("slow")
   @Test
   void endpoint_namesACycleOfLeasesAsProbable() {
-    try (LockClient client = LockClient.connect("memory://LocksEndpointTest-cycle")) {
+    // The deadlocked threads never release their leases.
+    try (LockClient client =
+        LockClient.builder("memory://LocksEndpointTest-cycle")
+            .shutdownGrace(Duration.ZERO)
+            .connect()) {
       CyclicBarrier bothHold = new CyclicBarrier(2);
       for (List<String> names : List.of(List.of("a", "b"), List.of("b", "a"))) {
         Callable<Lease> nest =
