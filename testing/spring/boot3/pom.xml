@@ -101,8 +101,8 @@
       </activation>
       <properties>
         <surefire.includes>
-          **/boot3/*Test, ActuatorTest, CounterTest, FencedLockProcessesTest,
-          GetLockPostgresqlTest, LinkageTest, OpenInViewTest, PausedProcessTest, RedissonBeanTest
+          **/boot3/*Test, ActuatorTest, GetLockPostgresqlTest, LinkageTest, PausedProcessTest,
+          RedissonBeanTest
         </surefire.includes>
       </properties>
     </profile>

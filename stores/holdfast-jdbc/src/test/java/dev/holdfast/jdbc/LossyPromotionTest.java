@@ -14,6 +14,7 @@ import dev.holdfast.Permits;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseReplica;
@@ -137,6 +138,7 @@ class LossyPromotionTest {
   }
 
   @OnEachDatabase
+  @CiCases({"POSTGRESQL", "MARIADB"})
   void everyKindOfLease_survives_withLostReleasesAndSessions(StoreFixture given) throws Exception {
     start(given);
     LockClient former = connect(address.port(), SHORT);
@@ -167,6 +169,7 @@ class LossyPromotionTest {
     DistributedSemaphore semaphore = rival.semaphore("permits");
     assertThat(semaphore.availablePermits()).isOne();
     assertThat(permits.isHeld()).isTrue();
+    assertThat(rival.semaphore("late").inspect().holders()).hasSize(1);
     assertThat(rival.semaphore("late").trySetPermits(3)).isTrue();
     assertThat(rival.semaphore("late").availablePermits()).isOne();
     assertThat(withoutCount.isHeld()).isTrue();
@@ -212,6 +215,7 @@ class LossyPromotionTest {
   }
 
   @OnEachDatabase
+  @CiCases({"POSTGRESQL", "MARIADB"})
   void restartOfAPrimaryWithAReplica_doesNotPause(StoreFixture given) throws Exception {
     start(given);
     Lease lease = connect(address.port(), "").lock("n").acquire(WAIT);

@@ -36,6 +36,7 @@ class RecoveryTest {
 
   @OnEachDatabase
   @Tag("slow")
+  @CiCases({"POSTGRESQL", "MARIADB"})
   void leasesAndQueue_surviveACrashWithinTheTtl(StoreFixture database) throws Exception {
     // This PostgreSQL has synchronous_commit=off, which the store overrides for its own writes.
     DatabaseServer server =

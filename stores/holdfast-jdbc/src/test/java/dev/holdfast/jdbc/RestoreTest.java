@@ -9,6 +9,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.AdminTool;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -35,6 +36,7 @@ class RestoreTest {
   @TempDir Path folder;
 
   @OnEachDatabase
+  @CiCases({"POSTGRESQL", "MARIADB"})
   void pausesBetweenTheStatements_letNoClientBreakTheRestore(StoreFixture database)
       throws Exception {
     database.useOwnServer(DatabaseServer::startWithLogins);
@@ -70,6 +72,7 @@ class RestoreTest {
   }
 
   @OnEachDatabase
+  @CiCases({"POSTGRESQL", "MARIADB"})
   void restoredGrantOfALiveSession_isReleasedAgain(StoreFixture database) throws Exception {
     database.useOwnServer(DatabaseServer::startWithLogins);
     database.tables();

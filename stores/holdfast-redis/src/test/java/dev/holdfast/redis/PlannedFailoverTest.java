@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -110,6 +111,7 @@ class PlannedFailoverTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "?minReplicas=1", "?layout=redisson"})
+  @CiCases("''")
   void callsBetweenPromotionAndSwitch_takeEffectOnTheNewPrimary(String options) throws Exception {
     RedisServer former = group.primary();
     List<RedisServer> replicas = group.replicas();

@@ -84,6 +84,7 @@ class BenchTest {
   }
 
   @Test
+  @Tag("full")
   void deposit_measuresEveryVariantAndChecksItsBalance() throws IOException {
     Path file = folder.resolve("report.txt");
 

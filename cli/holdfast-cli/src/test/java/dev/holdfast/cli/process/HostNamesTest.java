@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.Prerequisites;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
@@ -80,6 +81,7 @@ class HostNamesTest {
   }
 
   @Test
+  @Tag("full")
   void redisCluster_announcesANameWithUnderscores() {
     try (RedisServer node =
             RedisServer.builder()
@@ -102,6 +104,7 @@ class HostNamesTest {
   }
 
   @Test
+  @Tag("full")
   void etcd() {
     try (EtcdServer plain = EtcdServer.start();
         EtcdServer tls = EtcdServer.start(certificates)) {
@@ -111,6 +114,7 @@ class HostNamesTest {
   }
 
   @Test
+  @Tag("full")
   void zooKeeper() throws IOException {
     int port = Ports.free();
     Path keys =
@@ -133,6 +137,7 @@ class HostNamesTest {
 
   @ParameterizedTest
   @EnumSource
+  @CiCases("POSTGRESQL")
   void database(DatabaseProgram program) throws IOException {
     Prerequisites.assume(program.isAvailable(), program + " is not installed");
     try (DatabaseServer server = DatabaseServer.startWithTls(program, certificates)) {

@@ -67,6 +67,7 @@ class SqlTest {
 
   /** MySQL's default authentication needs TLS or a key exchange for a user's first login. */
   @Test
+  @Tag("full")
   void onMysql_theMariadbDriverLogsIn_andServesEveryCommand() throws Exception {
     assumeTrue(DatabaseProgram.MYSQL.isAvailable(), "No MySQL; dev/test --ci installs it");
     try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.MYSQL)) {

@@ -130,6 +130,7 @@ class BackgroundCommandsTest {
   }
 
   @Test
+  @Tag("full")
   void burst_isLimitedToTheLeasesThatCanBeRenewed() {
     Duration ttl = Duration.ofSeconds(6);
     sim = RedisSimulation.withModelServers(1, 1);

@@ -71,6 +71,13 @@ class MixedPartitionsTest implements UsesReleases {
 
   @ParameterizedTest
   @MethodSource("pairs")
+  @CiCases({
+    "REDIS, RELEASED",
+    "ETCD, CURRENT",
+    "ZOOKEEPER, RELEASED",
+    "POSTGRESQL, CURRENT",
+    "MARIADB, RELEASED"
+  })
   void members_shareThePartitions_andHandThemOverBothWays(
       Store store, Version first, Version second) throws Exception {
     String uri = start(store);

@@ -45,6 +45,7 @@ class FailoverUnderLoadTest {
   }
 
   @Test
+  @Tag("full")
   void sentinelFailovers_preserveExclusionAndTokenOrder() throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     List<String> names = IntStream.range(0, 8).mapToObj(i -> "k" + i).toList();

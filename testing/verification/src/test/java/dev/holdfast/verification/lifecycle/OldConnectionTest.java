@@ -45,7 +45,7 @@ class OldConnectionTest {
 
   @ParameterizedTest
   @EnumSource
-  @CiCases({"MARIADB", "ETCD"})
+  @CiCases("MARIADB")
   void connectionsAreDroppedWithoutNotice_everyKindOfCallSucceeds(Store store) throws Exception {
     try (Store.Servers servers = store.start();
         Calls calls = new Calls(servers)) {

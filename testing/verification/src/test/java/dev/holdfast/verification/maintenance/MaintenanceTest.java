@@ -38,7 +38,7 @@ class MaintenanceTest {
             new Procedure(CI, "Redis restart", RedisProcedures::restart),
             new Procedure(FULL, "Redis restore", RedisProcedures::restore),
             new Procedure(
-                CI,
+                FULL,
                 "Redis Sentinel failover",
                 () -> RedisProcedures.sentinelFailovers(failovers, "", false)),
             new Procedure(
@@ -52,7 +52,7 @@ class MaintenanceTest {
             new Procedure(FULL, "Redis Cluster failover", RedisProcedures::clusterFailover),
             new Procedure(FULL, "Redis Cluster resharding", RedisProcedures::reshard),
             new Procedure(FULL, "etcd rolling restart", QuorumProcedures::etcdRollingRestart),
-            new Procedure(CI, "etcd authentication", QuorumProcedures::etcdAuthentication),
+            new Procedure(FULL, "etcd authentication", QuorumProcedures::etcdAuthentication),
             new Procedure(FULL, "etcd restore", QuorumProcedures::etcdRestore),
             new Procedure(
                 FULL, "ZooKeeper rolling restart", QuorumProcedures::zooKeeperRollingRestart),
@@ -60,7 +60,7 @@ class MaintenanceTest {
             new Procedure(FULL, "PostgreSQL restart", () -> SqlProcedures.restart(POSTGRESQL)),
             new Procedure(FULL, "PostgreSQL switchover", SqlProcedures::switchover),
             new Procedure(
-                CI,
+                FULL,
                 "PostgreSQL restore of an archive",
                 () -> SqlProcedures.dumpAndRestore(POSTGRESQL, "pg_dump", "pg_restore")),
             new Procedure(

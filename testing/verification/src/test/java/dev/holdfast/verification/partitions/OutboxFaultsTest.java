@@ -47,6 +47,7 @@ class OutboxFaultsTest {
 
   @ParameterizedTest
   @EnumSource
+  @CiCases("POSTGRESQL_ALONE")
   void withFencing_noFaultLosesOrRepeatsAMessage(Setup setup) throws SQLException {
     try (Service service = new Service(setup, /* fenced= */ true, SHORT_TTL)) {
       Outbox outbox = service.outbox;

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 class EquivalenceTest {
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class H2Jdbc extends EquivalenceContract {
     H2Jdbc() {
       super(Database.H2, Access.JDBC, false);

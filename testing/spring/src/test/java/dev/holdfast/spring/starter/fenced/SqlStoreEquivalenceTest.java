@@ -34,7 +34,7 @@ class SqlStoreEquivalenceTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MysqlJdbc extends EquivalenceContract {
     MysqlJdbc() {
       super(Database.MYSQL, Access.JDBC, false, Store.SQL);

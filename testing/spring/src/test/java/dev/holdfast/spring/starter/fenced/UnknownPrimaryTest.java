@@ -19,6 +19,7 @@ import dev.holdfast.guard.testing.Store;
 import dev.holdfast.guard.testing.Traits;
 import dev.holdfast.guard.testing.Wrapper;
 import dev.holdfast.guard.testing.WritableReplica;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -131,6 +132,7 @@ class UnknownPrimaryTest {
   /** The rollback also removes the token, which lets the predecessor commit. */
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
+  @CiCases({"POSTGRESQL", "MARIADB"})
   void commitAfterARolledBackFirstWrite_isNotOverwritten(Database database) {
     try (Site site = site(database);
         WritableReplica _ = new WritableReplica(site);

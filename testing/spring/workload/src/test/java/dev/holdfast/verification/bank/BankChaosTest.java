@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code dev/chaos spring} with each selected fault once. */
-@Tag("slow")
+@Tag("full")
 @Timeout(value = 6, unit = TimeUnit.MINUTES)
 class BankChaosTest {
 
@@ -27,13 +27,11 @@ class BankChaosTest {
   }
 
   @Test
-  @Tag("full")
   void unfencedTransfers_pausedBeforeTheirFlush_passAllChecks() throws Exception {
     assertThat(run("--unfenced", "--faults=pause-before-flush", "--database=mariadb")).isEmpty();
   }
 
   @Test
-  @Tag("full")
   void unprotectedTransfers_pausedBeforeTheirFlush_loseUpdates() throws Exception {
     assertThat(run("--unprotected", "--faults=pause-before-flush", "--database=mariadb"))
         .satisfiesExactly(
