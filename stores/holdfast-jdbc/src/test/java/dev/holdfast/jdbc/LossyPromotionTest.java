@@ -133,7 +133,9 @@ class LossyPromotionTest {
           .hasMessageContaining("while holders reclaim their leases after a failover");
     }
     // An idle holder notices the promotion at its next renewal, which can be 10 s away.
-    Waits.await("the reclaims").atMost(WAIT).until(() -> reclaimed.size() == 20);
+    Waits.await("the reclaims")
+        .atMost(Waits.TIMEOUT.plusSeconds(10))
+        .until(() -> reclaimed.size() == 20);
     assertThat(leases).allMatch(Lease::isHeld);
     assertThat(rival.lock("late7").inspect().holders()).hasSize(1);
   }
@@ -210,7 +212,7 @@ class LossyPromotionTest {
     connect(address.port(), "&longestTtl=0s").lock("late0").acquire(WAIT).close();
     own.redirect(replica.server().port());
 
-    Waits.await("the loss").atMost(WAIT).until(() -> late.get(0).lossReason().isPresent());
+    Waits.await("the loss").until(() -> late.get(0).lossReason().isPresent());
     Waits.await("the reclaim").until(() -> holder.lock("late1").inspect().holders().size() == 1);
     assertThat(late.get(1).isHeld()).isTrue();
   }
