@@ -207,7 +207,7 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
    * once until a renewal succeeds.
    */
   private void verifySoon() {
-    if (suspectId.get() == null && suspectId.compareAndSet(null, store.id())) {
+    if (suspectId.compareAndSet(null, store.id())) {
       var _ = context.scheduler().schedule(this::verify, 0);
     }
   }
