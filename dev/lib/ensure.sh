@@ -187,7 +187,8 @@ ensure_twemproxy() {
 
 # Where it can't be installed, the tests that need it say so and are skipped.
 ensure_faketime() {
-  ls /usr/lib/*/faketime/libfaketime.so.1 >/dev/null 2>&1 || ! command -v apt-get >/dev/null 2>&1 ||
+  ls /usr/lib/*/faketime/libfaketimeMT.so.1 >/dev/null 2>&1 ||
+    ! command -v apt-get >/dev/null 2>&1 ||
     _install libfaketime libfaketime libfaketime
 }
 

@@ -23,7 +23,11 @@ import java.util.stream.Stream;
  */
 public final class SteppableClock {
 
-  private static final String LIBRARY = "faketime/libfaketime.so.1";
+  /**
+   * The thread-safe build, because Redis's allocator also reads the time on a thread of its own. In
+   * the other build, a concurrent read can return the real time, which expires keys early.
+   */
+  private static final String LIBRARY = "faketime/libfaketimeMT.so.1";
 
   private final Path file;
   private Duration offset = Duration.ZERO;
