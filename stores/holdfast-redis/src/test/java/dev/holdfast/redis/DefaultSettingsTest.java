@@ -1,5 +1,6 @@
 package dev.holdfast.redis;
 
+import static dev.holdfast.redis.RestartFixture.callOf;
 import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofSeconds;
@@ -13,6 +14,7 @@ import dev.holdfast.LockView;
 import dev.holdfast.Permits;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.testing.proxy.Direction;
+import dev.holdfast.testing.proxy.HeldRequest;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
@@ -66,13 +68,20 @@ class DefaultSettingsTest {
     List<Lease> leases = startAndHold();
     redis.disconnect();
     redis.server.restartWithoutData();
-    LockClient rival = redis.rival();
-    var requests = requestAll(rival, leases);
-    await().until(redis::isPaused);
-    redis.reconnect();
+    try (TcpProxy route = TcpProxy.to(redis.server.host(), redis.server.port());
+        LockClient rival =
+            LockClient.connect("redis://127.0.0.1:" + route.port() + "?timeout=30s")) {
+      // Only this call ends the short pause, so the holder is in time however slow the machine is.
+      HeldRequest endOfPause = route.hold(callOf("await-grace"));
+      var requests = requestAll(rival, leases);
+      await().until(redis::isPaused);
+      endOfPause.awaitIntercepted(WAIT_TIMEOUT);
+      redis.reconnect();
+      endOfPause.release();
 
-    assertNoneGranted(requests);
-    assertStored(leases, rival);
+      assertNoneGranted(requests);
+      assertStored(leases, rival);
+    }
   }
 
   @Test
@@ -174,13 +183,13 @@ class DefaultSettingsTest {
   void flush_awaitsAConnectedHolderThatIsStalled() throws Exception {
     List<Lease> leases = startAndHold();
     LockClient rival = redis.rival();
-    redis.proxy.delay(Direction.TO_CLIENT, ofSeconds(5));
+    redis.proxy.blackHole(Direction.TO_CLIENT);
     redis.command("FLUSHALL");
     var requests = requestAll(rival, leases);
     await().until(redis::isPaused);
 
     assertNoneGranted(requests);
-    redis.proxy.delay(Direction.TO_CLIENT, ZERO);
+    redis.proxy.heal();
     TestClients.assertCanLock(rival);
     assertStored(leases, rival);
   }

@@ -10,6 +10,8 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockKind;
 import dev.holdfast.LockListener;
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -88,6 +90,15 @@ final class RestartFixture implements AutoCloseable {
     disconnect();
     server.restartWithoutData();
     reconnect();
+  }
+
+  static MessageMatcher callOf(String script) {
+    return MessageMatcher.containing(
+        Script.NATIVE.stream()
+            .filter(it -> it.file().startsWith(script))
+            .findAny()
+            .orElseThrow()
+            .digest());
   }
 
   static boolean isAttached(LockClient client) {

@@ -1,5 +1,6 @@
 package dev.holdfast.redis;
 
+import static dev.holdfast.redis.RestartFixture.callOf;
 import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofMinutes;
@@ -16,9 +17,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.redis.script.Script;
 import dev.holdfast.testing.LogCapture;
-import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -120,15 +119,6 @@ class RestartTest {
     redis.reconnect();
 
     redis.assertKept(List.of(lease), redis.rival());
-  }
-
-  private static MessageMatcher callOf(String script) {
-    return MessageMatcher.containing(
-        Script.NATIVE.stream()
-            .filter(it -> it.file().startsWith(script))
-            .findAny()
-            .orElseThrow()
-            .digest());
   }
 
   @Test
