@@ -36,7 +36,7 @@ class LossyPromotionTest {
   private static final Duration WAIT = Duration.ofMinutes(1);
 
   /** Shortens the pause from 33 s. */
-  private static final String SHORT = "&ttl=6s&longestTtl=6s";
+  private static final String SHORT = "&ttl=10s&longestTtl=10s";
 
   private StoreFixture fixture;
   private DatabaseServer primary;

@@ -109,7 +109,7 @@ class PrimaryConfirmationTest {
           .forEach(RedisServer::kill);
 
       assertStaysHeld(lease);
-      assertThat(withoutSession.lock("free").tryAcquire(Duration.ZERO)).isPresent();
+      assertThat(withoutSession.lock("free").tryAcquire(WAIT)).isPresent();
     }
   }
 

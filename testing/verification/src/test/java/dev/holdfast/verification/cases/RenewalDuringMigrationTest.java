@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RenewalDuringMigrationTest {
 
-  private static final Duration TTL = Duration.ofSeconds(6);
+  /** A session must reach the slot's new server while more than 3 s of it remain. */
+  private static final Duration TTL = Duration.ofSeconds(10);
 
   private static final int LOCKS = 50;
 

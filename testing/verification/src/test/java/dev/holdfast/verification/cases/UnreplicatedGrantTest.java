@@ -21,7 +21,8 @@ class UnreplicatedGrantTest {
     try (RedisServer primary = RedisServer.start();
         RedisServer replica = RedisServer.builder().replicaOf(primary).start()) {
       primary.awaitReplicas(1);
-      String uri = primary.uri() + "?minReplicas=1&minReplicasTimeout=200ms";
+      // Without a pause after the start, which a short wait would report instead of the replica.
+      String uri = primary.uri() + "?minReplicas=1&minReplicasTimeout=200ms&longestTtl=0s";
       try (LockClient a = LockClient.connect(uri);
           // Client b has no minReplicas option, because the resumed replica may be slow to catch
           // up.

@@ -43,7 +43,7 @@ class MixedRestartTest implements UsesReleases {
   private static final Duration WAIT = Duration.ofSeconds(30);
 
   /** Only the release needs the option. It shortens the pause of both versions. */
-  private static final String GUARANTEED = "?ttl=10s&longestTtl=10s";
+  private static final String GUARANTEED = "?ttl=15s&longestTtl=15s";
 
   @AutoClose private final RedisServer server = RedisServer.start();
   @AutoClose private final TcpProxy holderProxy = TcpProxy.to(server.host(), server.port());
