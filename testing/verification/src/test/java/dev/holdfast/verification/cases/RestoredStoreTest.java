@@ -23,10 +23,12 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A store whose tokens have fallen is repaired by the command that the guard prints. */
 @Tag("slow")
+@Timeout(300) // Each repair starts the CLI in a new JVM.
 class RestoredStoreTest {
 
   private static final Duration WAIT = Duration.ofSeconds(60);
